@@ -34,7 +34,7 @@ public final class AccessAdmin {
         this.router = router;
     }
 
-    /** {@return the logins with tokens of OpenID providers} */
+    /** {@return the administration of logins, with which tokens of OpenID providers authenticate principals} */
     public Logins logins() {
         return new Logins(router);
     }
@@ -234,8 +234,8 @@ public final class AccessAdmin {
     }
 
     /**
-     * Makes a principal an administrator with one new access token. Its earlier tokens and permissions end, and so does
-     * its suspension.
+     * Makes a principal an administrator with one new access token. This also removes the earlier tokens and
+     * permissions of the principal, and ends its suspension.
      *
      * @param principal its name; it is created if necessary
      * @return the token
@@ -252,7 +252,8 @@ public final class AccessAdmin {
     }
 
     /**
-     * Lists the principals that a restore has suspended, because a later revocation can be missing.
+     * Lists the principals that a restore has suspended. A restore suspends them because the backup does not contain
+     * revocations that were made after it.
      *
      * @return their names, sorted
      * @throws HoldfastException if no leader answers in time

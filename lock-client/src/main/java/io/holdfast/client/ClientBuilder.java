@@ -97,7 +97,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Sets the nodes to which the client connects first. It finds the others, unless it has an access token and no TLS.
+     * Sets the nodes to which the client connects first. The client discovers the other nodes by itself. With an access
+     * token and without TLS, it uses only the nodes that are set here.
      *
      * @param some host:port, at least one; invisible characters at the start and end are ignored
      * @return this
@@ -117,8 +118,8 @@ public final class ClientBuilder {
     }
 
     /**
-     * Names the only cluster that the client may use. Without this setting, that is the cluster to which its endpoints
-     * lead at its first call. A restore keeps the identity.
+     * Sets the identity of the only cluster that the client may use. Without this setting, the client uses the cluster
+     * that its endpoints belong to at its first call. A restore does not change the identity.
      *
      * @param identity as {@code holdfast cluster status} shows it; empty for any cluster
      * @return this

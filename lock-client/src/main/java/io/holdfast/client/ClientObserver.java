@@ -41,8 +41,8 @@ public interface ClientObserver {
     }
 
     /**
-     * Called when a storage guard refuses a stale token. Guards belong to no client, so each observer of an open client
-     * receives each refusal of this process once.
+     * Called when a storage guard refuses a stale token. A guard does not belong to a client, so the observers of all
+     * open clients receive each refusal in this process, once per observer.
      *
      * @param resource the name of the resource, as the guard uses it
      * @param token the token that was refused
@@ -83,11 +83,11 @@ public interface ClientObserver {
 
     /** Receives the end of a hold. */
     interface Holding {
-        /** Ignores it. */
+        /** Ignores the end of the hold. */
         Holding UNSEEN = loss -> {};
 
         /**
-         * Called when the client stops to renew the lock.
+         * Called when the client stops renewing the lock.
          *
          * @param loss the reason if the lock was lost
          */
@@ -105,7 +105,8 @@ public interface ClientObserver {
         }
 
         /**
-         * Called when the request has met a holder with a span, if it has a span itself. Can be repeated.
+         * Called when this request finds the lock held, if both the request and the holder have a span. Can be called
+         * several times for one request.
          *
          * @param traceparent the span with which that holder has asked for the lock
          */

@@ -126,7 +126,8 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Invites a member. The leader adds it when its node runs with an empty data folder, however much later that is.
+     * Invites a member. The leader adds the member as soon as its node runs with an empty data folder. The invitation
+     * does not expire.
      *
      * @param member the member
      * @param key the SHA-256 hash of the public key in its certificate, in hexadecimal digits; empty without TLS

@@ -20,7 +20,7 @@ public final class Grant implements FencingHold {
     private final List<LocalHold> set;
     private final LocalLease lease;
 
-    // Set if the application has closed the lock. A transaction of Spring can still use it.
+    // Set if the application has closed the lock. A Spring transaction can still be using the lock after that.
     private volatile boolean isClosed;
 
     /**

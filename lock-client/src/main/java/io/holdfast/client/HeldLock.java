@@ -165,7 +165,7 @@ public final class HeldLock implements AutoCloseable, FencingHold {
         }
     }
 
-    /** Ends this use of the lock. After the last one, the lock is released. */
+    /** Ends this use of the lock. The lock is released when its last use has ended. */
     void leave(boolean throwsLoss) {
         grants.forEach(Grant::close);
         if (keepAlive != lock.keepAlive) {

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param state its state in one word
  * @param expectedEvery how often it must succeed; empty if that is not set
  * @param due when it becomes overdue without another run; empty if it never does
- * @param isOverdue whether it has missed that moment, also if the job has failed
+ * @param isOverdue whether the job is overdue; can be true also if its state is {@link State#FAILED}
  * @param running the runs that hold the lock now, newest first
  * @param runs the latest runs that have ended, newest first
  * @param lastSuccess the latest run that has succeeded
@@ -46,13 +46,13 @@ public record JobInfo(
     public enum State {
         /** The latest run that has ended was a failure. */
         FAILED,
-        /** It has missed a scheduled time, or has not succeeded as often as it must. */
+        /** The job has missed a scheduled time, or has not succeeded as often as it must. */
         OVERDUE,
         /** A run holds the lock. */
         RUNNING,
-        /** Somebody has acknowledged its problem, and no run has ended since. */
+        /** Somebody has acknowledged that the job has failed or is overdue, and no run has ended since. */
         ACKNOWLEDGED,
-        /** Its starts are skipped, and it counts neither as failed nor as overdue. */
+        /** Starts of the job are skipped, and the job counts neither as failed nor as overdue. */
         PAUSED,
         /** No run has begun. */
         NOT_RUN,

@@ -6,7 +6,10 @@ public enum JobResult {
     RUNNING,
     /** It has succeeded under its lock. */
     SUCCESS,
-    /** It has ended under its lock, and its scheduler does not tell the result. Neither a success nor a failure. */
+    /**
+     * The job has ended while it held its lock, but its scheduler does not report the result. This counts neither as a
+     * success nor as a failure.
+     */
     FINISHED,
     /** It has ended with another exit code than 0. */
     EXIT_CODE,
@@ -18,13 +21,19 @@ public enum JobResult {
     LOST_LOCK,
     /** Its lease has expired, and its host has not reported since. */
     VANISHED,
-    /** Another start had its period, or the job was paused. Such starts are only counted. */
+    /**
+     * The job has not run, because another start had taken its period or the job was paused. The record counts such
+     * starts, but does not list them.
+     */
     SKIPPED,
     /** It did not get its lock. Such starts are only counted. */
     NO_LOCK,
-    /** It has thrown an exception. */
+    /** The job has thrown an exception. */
     EXCEPTION,
-    /** It ran during the backup from which the cluster was restored. Neither a success nor a failure. */
+    /**
+     * The job was running during the backup from which the cluster was restored, so its result is lost. This counts
+     * neither as a success nor as a failure.
+     */
     RESTORED;
 
     /** {@return whether the job has run, and has failed} */

@@ -34,8 +34,10 @@ public final class JobStart {
      * @param end the next scheduled time
      * @param start the time of the start, from {@code begin} to before {@code end}
      * @param grace the job is overdue if no run has begun this long after {@code end}; zero for never
-     * @param tolerance a run of another host in another period counts too, if it began less than this from the start
-     * @param marker the name that {@code holdfast run --once-per} of version 0.8.0 has for this period; otherwise empty
+     * @param tolerance a run of another host also takes this period if that run began less than this time before or
+     *     after {@code start}, even if it began in another period
+     * @param marker the end of the name of the lock with which {@code holdfast run --once-per} of version 0.8.0 marks
+     *     this period; empty if there is no such lock
      */
     public record Period(
             String schedule,
@@ -58,7 +60,8 @@ public final class JobStart {
     public record Forecast(
             Optional<JobInfo> job, boolean hasPeriods, boolean isSkipped, Optional<JobInfo.Run> otherRun) {}
 
-    // Nodes of version 0.8.0 ignore the name and the period, so the level is checked before the first acquire.
+    // Before the first acquire with a period, or with a job name that differs from the lock name, the client checks the
+    // feature level of the cluster. Nodes of version 0.8.0 would silently ignore both.
     private volatile boolean isLevelChecked;
 
     JobStart(Jobs jobs, Router router, LockAcquirer acquirer, JobTerms terms) {

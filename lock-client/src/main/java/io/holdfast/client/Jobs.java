@@ -102,12 +102,12 @@ public final class Jobs {
     }
 
     /**
-     * Skips the starts of a job for a time, in which it counts neither as failed nor as overdue.
+     * Pauses a job. During the pause, its starts are skipped, and it counts neither as failed nor as overdue.
      *
      * @param name the job
      * @param duration up to 400 days; zero ends a pause
-     * @param next the first scheduled time after the pause; if empty, a schedule is watched again from the next start
-     *     on
+     * @param next the first scheduled time after the pause; if empty, the cluster does not check for missed scheduled
+     *     times until the job starts again
      * @return false if the job is unknown
      * @throws HoldfastException as {@link #list}, or if the cluster is below feature level 14
      * @throws InterruptedException if the thread is interrupted
@@ -125,7 +125,8 @@ public final class Jobs {
      * Ends the alert of a job until it fails or becomes overdue again. Its runs stay.
      *
      * @param name the job
-     * @param next its next scheduled time; if empty, a missed schedule is watched again from the next start on
+     * @param next its next scheduled time; if empty and the job has missed a scheduled time, the cluster does not check
+     *     for further missed times until the job starts again
      * @return false if the job is unknown
      * @throws HoldfastException as {@link #pause}
      * @throws InterruptedException if the thread is interrupted

@@ -7,7 +7,10 @@ import io.holdfast.v1.ListPrincipalsRequest;
 import io.holdfast.v1.PrincipalLogin;
 import java.util.List;
 
-/** Lets the tokens of Kubernetes or another OpenID provider stand for principals. Thread safe; calls block. */
+/**
+ * Manages logins, with which a client authenticates as a principal by a token of Kubernetes or another OpenID provider.
+ * Thread safe; calls block.
+ */
 public final class Logins {
     private final Router router;
 
@@ -16,7 +19,7 @@ public final class Logins {
     }
 
     /**
-     * The tokens with three claims stand for a principal.
+     * A rule that a token with this issuer, audience and subject authenticates a principal.
      *
      * @param principal its name
      * @param issuer the claim {@code iss}

@@ -12,7 +12,8 @@ public sealed interface Owner {
      * @param id 1 to 256 bytes of UTF-8 without control characters; two processes must not use the same id
      */
     record OneShot(String id) implements Owner {
-        // For its own versions of these two methods, the JVM would generate classes in each short command.
+        // equals and hashCode are written by hand to save startup time. For the default methods of a record, the JVM
+        // generates classes at run time, which each short command would have to wait for.
         @Override
         public boolean equals(Object other) {
             return other instanceof OneShot it && Objects.equals(id, it.id);

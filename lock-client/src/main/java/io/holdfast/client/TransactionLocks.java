@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The locks of a client that last until a transaction of Spring ends. The transaction gets such a lock again without a
- * request, because it would wait for itself. Thread safe.
+ * The locks that a client holds until a Spring transaction ends. If the transaction asks for such a lock again, it gets
+ * the lock without a request to the cluster, where it would wait for itself. Thread safe.
  */
 final class TransactionLocks {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLocks.class);
@@ -148,7 +148,7 @@ final class TransactionLocks {
     }
 
     /**
-     * {@return the lock of the current transaction, for a block that asks for it in the usual way}
+     * {@return the lock that the current transaction already holds, if it covers an ordinary request for a lock}
      *
      * @throws HoldfastException.NotAcquired if that lock is in the way, and does not cover the request
      */

@@ -28,7 +28,10 @@ final class FencedTransaction {
         this.hold = hold;
     }
 
-    /** {@return whether the application must commit the next statement} Refuses other databases than PostgreSQL. */
+    /**
+     * {@return whether the next statement is part of a transaction that the application must commit} Throws an
+     * exception if the database is not PostgreSQL.
+     */
     static boolean isInTransaction(Connection connection) throws SQLException {
         if (SqlDialect.of(connection) != SqlDialect.POSTGRESQL) {
             throw new IllegalArgumentException("PostgresFence needs PostgreSQL, but the connection leads to "
@@ -37,7 +40,8 @@ final class FencedTransaction {
         if (!connection.getAutoCommit()) {
             return true;
         }
-        // The application can have sent BEGIN. Only then does this value outlast its statement.
+        // Even in auto-commit mode, the application can have sent BEGIN. To find out, set a value that lasts until the
+        // end of the transaction. The next statement sees the value only if a transaction is open.
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT set_config('holdfast.probe', 'open', true)");
             try (ResultSet rows = statement.executeQuery("SELECT current_setting('holdfast.probe', true)")) {

@@ -102,13 +102,14 @@ public final class FencedUpdate {
     }
 
     /**
-     * Stores the token in the row unless that has a newer one, and returns the row. From then on, the row refuses
-     * earlier holders. If an earlier holder has claimed it in a transaction, this waits for the end of that.
+     * Stores the token in the row unless the row has a newer token, and returns the row. From then on, the row refuses
+     * earlier holders. If an earlier holder has claimed the row in a transaction that is still open, this method waits
+     * until that transaction ends.
      *
      * @param connection to the database
      * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
      * @param parameters of the condition
-     * @return the current values by column, in any case; empty if no row matches
+     * @return the current values by column name, which is not case-sensitive; empty if no row matches
      * @throws StaleTokenException if the row has a newer token
      * @throws IllegalArgumentException if parameters are missing or too many, or the lock is not exclusive
      * @throws IllegalStateException if the condition selects several rows, or the column is too small for the token
@@ -233,8 +234,9 @@ public final class FencedUpdate {
             if (!entities.isEmpty()) {
                 flush(entities);
             }
-            // In MySQL, a subquery of the update would take a shared lock before the exclusive one, and two writers
-            // would deadlock. In SQLite, the query shows whether the column can store a very large token.
+            // In MySQL, check the row with a separate locking query first. A subquery in the update would take a shared
+            // lock before the exclusive one, and two writers would deadlock. In SQLite, a query first checks that the
+            // column can store a very large token.
             boolean readsFirst = dialect == SqlDialect.MYSQL
                     || (dialect == SqlDialect.SQLITE && token > TokenColumn.GREATEST_IN_DOUBLE)
                     || !entities.isEmpty();
@@ -255,8 +257,10 @@ public final class FencedUpdate {
         }
 
         /**
-         * Hibernate writes all columns of an entity that it takes for changed. If the entity was loaded before the
-         * claim, that can undo the write of an earlier holder, even if the application has not touched it.
+         * Flushes the loaded entities, and throws an exception if the flush has changed a row that still had the token
+         * of an earlier holder. Hibernate writes all columns of an entity that it considers changed. If the entity was
+         * loaded before the claim, that can undo the write of an earlier holder, even if the application has not
+         * touched the entity.
          */
         private void flush(LoadedEntities entities) throws SQLException {
             Optional<Row> before = read(true, dialect == SqlDialect.POSTGRESQL);
@@ -272,7 +276,9 @@ public final class FencedUpdate {
             }
         }
 
-        /** {@return the row} Throws the reason why it refuses the token. */
+        /**
+         * {@return the row} Throws an exception if the row is missing, refuses the token, or lacks a required claim.
+         */
         Row readAccepted(boolean withValues) throws SQLException {
             Row row = read(withValues, false).orElseThrow(() -> new RowMissingException(resource(parameters)));
             if (!writes.accepts(row.newest(), token)) {
@@ -287,7 +293,8 @@ public final class FencedUpdate {
         }
 
         private boolean update() throws SQLException {
-            hold.check(); // a query can have waited for the row
+            // Check the lock again, because an earlier query can have waited for the row.
+            hold.check();
             // Without the cast, SQLite compares the tokens of a text column as text, and takes 9 for newer than 10.
             String comparison = needsClaim ? " = ?" : writes == WritesPerGrant.ONE ? " < ?" : " <= ?";
             boolean countsRows = dialect != SqlDialect.MYSQL;
@@ -314,7 +321,10 @@ public final class FencedUpdate {
             }
         }
 
-        /** In MySQL, a plain read would see an old snapshot, or begin one for the later reads of the application. */
+        /**
+         * Reads the row. In MySQL, the query uses FOR UPDATE. A plain read would see an old snapshot of the
+         * transaction, or would begin a snapshot that makes the later reads of the application out of date.
+         */
         private Optional<Row> read(boolean withValues, boolean locks) throws SQLException {
             String sql = "SELECT " + (withValues ? "*, " : "") + column + " FROM " + table + " WHERE " + condition
                     + (locks || dialect == SqlDialect.MYSQL ? " FOR UPDATE" : "");

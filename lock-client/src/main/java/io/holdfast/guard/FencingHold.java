@@ -14,8 +14,9 @@ public interface FencingHold {
     void check();
 
     /**
-     * {@return whether no other client holds the lock at the same time} A guard refuses any other lock, because its
-     * holders have different tokens, and would refuse each other.
+     * {@return whether no other client holds the lock at the same time} A guard accepts only exclusive locks. The
+     * holders of a shared lock or a semaphore have different tokens, so the write of one would make the tokens of
+     * others stale.
      */
     default boolean isExclusive() {
         return true;

@@ -13,9 +13,10 @@ import java.util.Set;
  * Presents tokens to the table that has the newest token of each lock, in PostgreSQL, MariaDB and SQLite. Applications
  * use {@code LockedTransactions}, which calls this class.
  *
- * <p>Presenting locks the row of the lock until the transaction ends. So the next holder waits for that end and then
- * reads current data, whenever the lock itself ends. The row with the empty name is a floor below which each token is
- * refused, so rows with older tokens can be deleted. The clients for the other languages send the same statements.
+ * <p>Presenting a token locks the table's row for that lock until the transaction ends. The next holder therefore waits
+ * for the transaction and then reads current data, even if the lock itself has ended earlier. The row with the empty
+ * name contains a minimum: each token below it is refused, so rows with older tokens can be deleted. The clients for
+ * the other languages send the same statements.
  */
 public final class FencingTable {
     /** Creates the table in MariaDB and MySQL. For PostgreSQL, see {@link PostgresFence#ddl()}. */
@@ -125,7 +126,11 @@ public final class FencingTable {
         }
     }
 
-    /** The query comes last, because it begins the snapshot. That must not happen before all rows are locked. */
+    /**
+     * Writes the token to the rows of the resources, and then reads their newest token. The query must come after the
+     * write, because the first query begins the snapshot of the transaction. A snapshot from before all rows are locked
+     * could miss the commit of the previous holder.
+     */
     private static void writeTable(Connection connection, SqlDialect dialect, List<String> resources, long token)
             throws SQLException {
         String insert = "INSERT INTO holdfast_fencing (resource, token) VALUES "

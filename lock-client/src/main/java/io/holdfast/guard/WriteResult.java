@@ -12,7 +12,7 @@ public enum WriteResult {
      * Checks the response of a service that uses a {@link FencingFilter}.
      *
      * @param response the response of the service
-     * @return a result unless the filter has refused the request, whatever the status is
+     * @return {@link #ACCEPTED} if the filter has not refused the request, even if the response has an error status
      * @throws StaleTokenException if the filter has refused the token
      * @throws IllegalStateException if the filter has received no token (status 428), for example because a proxy
      *     removed the header; nothing was written

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  */
 public record FencedEntity<T>(Class<T> type, FencedUpdate row) {
     /**
-     * Flushes, claims a row, and loads it again. Changes of the result are protected until the transaction ends.
+     * Flushes the entity manager, claims a row, and reloads its entity. Changes to the returned entity are protected
+     * until the transaction ends.
      *
      * @param entities in a transaction
      * @param hold the lock. If it is lost or released, its {@link FencingHold#check} throws an exception
@@ -40,8 +41,9 @@ public record FencedEntity<T>(Class<T> type, FencedUpdate row) {
     }
 
     /**
-     * Flushes, runs the assignments of {@link #row} on a claimed row, and loads that again. They are SQL, so set a
-     * converted attribute in the entity instead.
+     * Flushes the entity manager, runs the assignments of {@link #row} on a claimed row, and reloads its entity. The
+     * assignments are plain SQL and bypass attribute converters. To change an attribute that has a converter, set it in
+     * the entity instead.
      *
      * @param entities in a transaction
      * @param hold the lock

@@ -29,12 +29,13 @@ import org.slf4j.LoggerFactory;
  * transactions.run("orders/42", connection -> pay(connection, 42));
  * }</pre>
  *
- * <p>The database lets the next holder wait for the commit, and refuses an earlier holder. It needs the table of
- * {@code holdfast guard}. A call that returns has committed, even if its lock was lost afterwards. An exception of the
- * work rolls back, and so does a loss that the client knows of.
+ * <p>The database makes the next holder wait for the commit, and refuses an earlier holder. It needs the table that the
+ * SQL of {@code holdfast guard} creates. If a call returns, its transaction has committed, even if the lock was lost
+ * afterwards. The transaction is rolled back if the work throws an exception, or if the client knows before the commit
+ * that the lock is lost.
  *
- * <p>A nested call for locks that the outer call has joins its transaction. If the nested call fails, the outer one
- * cannot commit. A nested call for another lock is refused.
+ * <p>A nested call joins the outer transaction if the outer call already holds all its locks. If the nested call fails,
+ * the outer one cannot commit. A nested call for another lock is refused.
  *
  * @param <S> what the work gets, such as a connection
  */
@@ -42,7 +43,10 @@ public final class LockedTransactions<S> {
     private static final Logger LOG = LoggerFactory.getLogger(LockedTransactions.class);
     private static final ScopedValue<Running> RUNNING = ScopedValue.newInstance();
 
-    /** Each conflict means that another transaction has committed, so few tries are enough. */
+    /**
+     * The maximum number of attempts to begin a transaction. Each conflict means that another transaction has
+     * committed, so few attempts are enough.
+     */
     private static final int MOST_TRIES = 20;
 
     private final HoldfastClient client;
@@ -184,7 +188,8 @@ public final class LockedTransactions<S> {
             try {
                 lock.close();
             } catch (HoldfastException.LeaseLost _) {
-                // The database has decided the outcome, and the client has logged the loss.
+                // Ignore a loss of the lock here: the commit or rollback has already decided the outcome. The client
+                // has logged the loss.
             }
         }
     }
@@ -228,7 +233,10 @@ public final class LockedTransactions<S> {
         return client.locks().holdAll(request, RenewalTerms.PLAIN, (_, _) -> {});
     }
 
-    /** The names of the cluster, so that clients with and without a namespace use the same rows. */
+    /**
+     * Returns the full names of the locks, including the namespace. Clients with and without a namespace then use the
+     * same row of the fencing table for the same lock.
+     */
     private List<String> resourcesOf(Collection<String> names) {
         String prefix = client.namespace().isEmpty() ? "" : client.namespace() + "/";
         return names.stream().map(it -> prefix + it).toList();
@@ -250,13 +258,17 @@ public final class LockedTransactions<S> {
         }
     }
 
-    /** Repeats the start after a conflict. That is safe, because no code of the application has run yet. */
+    /**
+     * Begins a transaction and presents the token. After a serialization failure or a deadlock, it retries with a new
+     * transaction. That is safe, because no code of the application has run yet.
+     */
     private Open<S> begin(FencingHold hold, List<String> resources) throws SQLException {
         for (int tries = 1; ; tries++) {
             Open<S> open = source.begin();
             try {
                 open.run(connection -> FencingTable.begin(connection, resources, hold));
-                hold.check(); // the statement can have waited for an earlier holder
+                // Check the lock again, because the statement can have waited for an earlier holder.
+                hold.check();
                 return open;
             } catch (Throwable e) {
                 close(open);
@@ -267,7 +279,10 @@ public final class LockedTransactions<S> {
         }
     }
 
-    /** An error here must neither hide that of the work, nor make a committed transaction look failed. */
+    /**
+     * Closes a transaction, and only logs an error in doing so. Such an error must neither hide an exception of the
+     * work, nor make a committed transaction look failed.
+     */
     private static void close(Open<?> open) {
         try {
             open.close();
@@ -313,7 +328,10 @@ public final class LockedTransactions<S> {
             this.hold = hold;
         }
 
-        /** Also precedes each nested call, which would report a success for work that cannot be committed. */
+        /**
+         * Throws an exception if a nested call has failed. This check runs before the commit, and before each further
+         * nested call, which would otherwise report success for work that cannot be committed.
+         */
         void requireSuccess() {
             if (failure != null) {
                 throw new IllegalStateException(

@@ -48,7 +48,9 @@ public interface TransactionSource<S> {
          */
         void run(Statements statements) throws SQLException;
 
-        /** {@return whether the statements of this thread are part of it; false while it is suspended} */
+        /**
+         * {@return whether this thread's statements run in this transaction; false while the transaction is suspended}
+         */
         default boolean isCurrent() {
             return true;
         }

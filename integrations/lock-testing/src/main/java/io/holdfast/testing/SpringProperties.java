@@ -20,7 +20,7 @@ final class SpringProperties implements ContextCustomizerFactory {
     @Override
     public @Nullable ContextCustomizer createContextCustomizer(
             Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-        // By names, because JUnit may be absent.
+        // Look for the annotation and the extension by their names, because JUnit may not be on the class path.
         boolean hasExtension = MergedAnnotations.search(SearchStrategy.TYPE_HIERARCHY)
                 .withEnclosingClasses(TestContextAnnotationUtils::searchEnclosingClass)
                 .from(testClass)
@@ -30,7 +30,10 @@ final class SpringProperties implements ContextCustomizerFactory {
         return hasExtension ? new UseSharedNode() : null;
     }
 
-    /** All instances are equal, so Spring shares a context among the test classes with the extension, and no others. */
+    /**
+     * Points a context at the shared node. All instances are equal, so Spring can reuse one context for the test
+     * classes with the extension, but never reuses that context for a class without it.
+     */
     private record UseSharedNode() implements ContextCustomizer {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration merged) {

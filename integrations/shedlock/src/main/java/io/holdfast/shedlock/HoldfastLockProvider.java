@@ -108,7 +108,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider, AutoC
             run.ended(JobResult.SUCCESS, "");
             return result;
         } catch (Throwable e) {
-            // Its message can contain secrets.
+            // Record only the class of the exception, because its message can contain secrets.
             run.ended(JobResult.EXCEPTION, e.getClass().getName());
             throw e;
         }

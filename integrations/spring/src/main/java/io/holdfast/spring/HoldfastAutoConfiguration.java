@@ -122,7 +122,11 @@ public final class HoldfastAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(OpenTelemetry.class)
     static class Traces {
-        /** Without a bean, it uses the global instance, which the Java agent sets. Micrometer keeps the metrics. */
+        /**
+         * Creates the observer for OpenTelemetry. Without a unique {@code OpenTelemetry} bean, it uses the global
+         * instance, which the Java agent sets. If there is a {@code MicrometerObserver}, this observer records only
+         * traces, so that no metric is recorded twice.
+         */
         @Bean
         @ConditionalOnMissingBean
         OpenTelemetryObserver holdfastTraces(ObjectProvider<OpenTelemetry> beans, ListableBeanFactory factory) {

@@ -11,7 +11,10 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** The entity managers of one factory. With {@code open-in-view}, a request has one before its transaction begins. */
+/**
+ * Gives access to the entity managers of one factory. With {@code open-in-view}, a web request already has an entity
+ * manager before its transaction begins.
+ */
 record JpaResource(EntityManagerFactory factory) implements SpringSource.Resource {
     private static final boolean HAS_HIBERNATE =
             ClassUtils.isPresent("org.hibernate.Session", JpaResource.class.getClassLoader());
@@ -31,8 +34,9 @@ record JpaResource(EntityManagerFactory factory) implements SpringSource.Resourc
     }
 
     /**
-     * After a look-up, the session of a request keeps its connection. Waiting requests would then take the whole pool,
-     * and the holder of the lock would get no connection. The session takes another one when it needs it.
+     * Returns the connection of the request's Hibernate session to the pool. With {@code open-in-view}, the session
+     * keeps its connection after a query. Requests that wait for a lock could then use up the pool, and the holder of
+     * the lock would get no connection. The session takes another connection when it needs one.
      */
     @Override
     public void freeConnection() {
@@ -44,7 +48,10 @@ record JpaResource(EntityManagerFactory factory) implements SpringSource.Resourc
         }
     }
 
-    /** The transaction manager itself replaces an entity manager that takes part in a synchronization. */
+    /**
+     * Unbinds the entity manager of {@code open-in-view} from the thread, so that the transaction gets a new one. An
+     * entity manager that takes part in a synchronization stays bound, because the transaction manager replaces it.
+     */
     @Override
     public Runnable hideSession() {
         if (TransactionSynchronizationManager.getResource(factory) instanceof EntityManagerHolder holder

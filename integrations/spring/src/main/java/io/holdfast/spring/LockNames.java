@@ -28,8 +28,8 @@ final class LockNames {
                 .map(it -> parser.parseExpression(it, ParserContext.TEMPLATE_EXPRESSION))
                 .toList();
         for (String template : templates) {
-            // In other annotations, "#id" and "{id}" are variables. Here, they would be one constant name for all
-            // calls.
+            // Refuse "#id" and "{id}". Other annotations treat them as variables, but here they would be plain text, so
+            // all calls would use the same lock.
             if (template.replaceAll("#\\{.*?}", "").matches(".*[#{]\\p{Alpha}.*")) {
                 throw new IllegalStateException("@Locked of " + method + " has the name \"" + template
                         + "\"; an expression needs braces after a #, as in \"shows/#{#id}\"");
@@ -38,7 +38,8 @@ final class LockNames {
     }
 
     List<String> of(@Nullable Object[] arguments) {
-        // The root has no properties, so "#{name}" fails instead of giving a name that the program does not mean.
+        // Use a root object without properties, so that "#{name}" (a mistake for "#{#name}") fails instead of producing
+        // an unintended lock name.
         EvaluationContext context =
                 new MethodBasedEvaluationContext(new Object(), method, arguments, new DefaultParameterNameDiscoverer());
         List<String> names = new ArrayList<>();
@@ -59,19 +60,26 @@ final class LockNames {
         return names;
     }
 
-    /** The text of an array is its identity, so each call would get a lock of its own. */
+    /**
+     * Converts an array to a list. The {@code toString} of an array shows its identity instead of its elements, so each
+     * call would get a different lock.
+     */
     private static @Nullable Object withoutArray(@Nullable Object value) {
         return ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value;
     }
 
-    /** Spring gives null for a variable that does not exist, and would leave it out of the name. */
+    /**
+     * Converts a value to text for a lock name, and refuses null and collections. Spring evaluates an unknown variable
+     * to null, and would silently leave it out of the name.
+     */
     private String text(Expression expression, @Nullable Object value) {
         if (value == null || value instanceof Collection<?>) {
             throw new IllegalArgumentException("no lock was taken: " + expression.getExpressionString()
                     + " in @Locked of " + method + " is " + value + "; it must be one value. Check the name of the"
                     + " parameter, and compile with -parameters");
         }
-        // The text of another object can contain its identity or its state, and then differs between two calls.
+        // Accept only simple values. The text of any other object can contain its identity or its state, and could then
+        // differ between two calls that need the same lock.
         if (!ClassUtils.isSimpleValueType(value.getClass())) {
             throw new IllegalArgumentException("no lock was taken: " + expression.getExpressionString()
                     + " in @Locked of " + method + " is a " + value.getClass().getName() + "; it must be a simple"

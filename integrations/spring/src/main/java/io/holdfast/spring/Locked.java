@@ -17,9 +17,10 @@ import java.lang.annotation.Target;
  * }
  * }</pre>
  *
- * <p>The method gets a fresh entity manager, also with {@code open-in-view}, so pass it ids instead of entities. Each
- * exception rolls back. If the method also has {@code @Transactional}, the manager, isolation, timeout and rules for
- * rollbacks of that annotation apply. As with {@code @Transactional}, a call of the same bean bypasses the annotation.
+ * <p>The method gets a new entity manager, even with {@code open-in-view}, so pass it ids instead of entities. Any
+ * exception rolls the transaction back. If the method also has {@code @Transactional}, the manager, isolation, timeout
+ * and rules for rollbacks of that annotation apply. As with {@code @Transactional}, a call from within the same bean
+ * bypasses the annotation.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -22,13 +22,16 @@ public final class LockedAutoConfiguration {
     /** Called by Spring. */
     public LockedAutoConfiguration() {}
 
-    /** Without a creator of proxies, the annotation would have no effect. */
+    /** Makes sure that Spring creates proxies for beans. Without them, {@link Locked} would have no effect. */
     @Bean
     static BeanDefinitionRegistryPostProcessor holdfastProxies() {
         return AopConfigUtils::registerAutoProxyCreatorIfNecessary;
     }
 
-    /** It runs just outside of {@code @Transactional}, and inside of the advice for security and retries. */
+    /**
+     * Creates the advice for {@link Locked}. It runs just outside of the advice for {@code @Transactional}, and inside
+     * of the advice for security and retries.
+     */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor holdfastLockedAdvisor(BeanFactory beans, Environment environment) {

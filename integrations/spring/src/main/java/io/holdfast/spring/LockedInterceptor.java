@@ -58,7 +58,8 @@ final class LockedInterceptor implements MethodInterceptor {
         /** {@return the exception, or that of a future that has failed already, as for {@code @Transactional}} */
         @Nullable
         Throwable failure() {
-            // The result of CompletableFuture.failedStage does not tell its state, but its copy does.
+            // Inspect a copy of the future, because the result of CompletableFuture.failedStage does not support
+            // state().
             Object it = result instanceof CompletableFuture<?> stage ? stage.toCompletableFuture() : result;
             return it instanceof Future<?> future && future.state() == Future.State.FAILED
                     ? future.exceptionNow()
@@ -139,7 +140,8 @@ final class LockedInterceptor implements MethodInterceptor {
             throw new IllegalStateException("@Locked cannot protect " + method + ", because the work of a "
                     + result.getSimpleName() + " runs after the commit. Return the finished result");
         }
-        // The source of the application has its default rules for rollbacks, and resolves placeholders.
+        // Prefer the application's TransactionAttributeSource, because it has the application's default rules for
+        // rollbacks, and resolves placeholders.
         TransactionAttribute attribute = beans.getBeanProvider(TransactionAttributeSource.class)
                 .getIfUnique(() -> new AnnotationTransactionAttributeSource(false))
                 .getTransactionAttribute(method, type);

@@ -13,7 +13,8 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
  * Tells the record of jobs whether a method with {@link SchedulerLock} has returned or thrown.
  *
  * <p>The advice must directly follow that of ShedLock, so that it runs under the lock and also sees a failed commit of
- * a transaction. An order cannot say that, because ShedLock and transactions both have the lowest precedence.
+ * a transaction. An order value cannot express that position, because the advice of ShedLock and that of transactions
+ * both have the lowest precedence.
  */
 final class ScheduledJobResults implements BeanPostProcessor {
     private static final String SHEDLOCK = "net.javacrumbs.shedlock.";

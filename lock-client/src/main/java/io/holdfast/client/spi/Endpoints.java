@@ -71,8 +71,8 @@ public interface Endpoints extends AutoCloseable {
      * Lets the next call use a new connection, because the present one may be dead. Its open calls continue.
      *
      * @param endpoint host:port
-     * @param isShared whether a new connection can lead to another node. Otherwise a connection stays if it has just
-     *     received data, or is still being opened
+     * @param isShared whether a new connection can lead to another node, as at a load balancer. If false, the present
+     *     connection is kept if it has just received data or is still being opened
      */
     default void reconnect(String endpoint, boolean isShared) {}
 

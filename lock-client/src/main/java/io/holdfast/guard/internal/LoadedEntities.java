@@ -26,7 +26,10 @@ public final class LoadedEntities {
         this.managers = managers;
     }
 
-    /** Lets the guards of a call flush an entity manager. The caller reloads its entity. */
+    /**
+     * Runs a guard so that it flushes the given entity manager. The guard then reloads no entities, so the caller must
+     * reload its own.
+     */
     public static void with(Object manager, ScopedValue.CallableOp<?, SQLException> guard) throws SQLException {
         ScopedValue.where(GIVEN, manager).call(guard);
     }
@@ -40,7 +43,8 @@ public final class LoadedEntities {
                 .map(holder -> call(holder, HOLDER, "getEntityManager"))
                 .map(manager -> call(manager, MANAGER, "getDelegate"))
                 .filter(session -> SpringTransactions.is(session, SESSION))
-                // The proxy of Spring would deny this for the entity manager of open-in-view.
+                // Ask Hibernate's session itself. For the entity manager of open-in-view, Spring's proxy would answer
+                // that it has not joined the transaction.
                 .filter(session -> (boolean) call(session, MANAGER, "isJoinedToTransaction"))
                 .filter(session ->
                         (int) call(call(session, SESSION, "getStatistics"), STATISTICS, "getEntityCount") > 0)
@@ -58,8 +62,8 @@ public final class LoadedEntities {
     }
 
     /**
-     * Reloads each entity that can be that of a row. It skips only those whose id is a number that the row does not
-     * contain. To reload further entities does no harm, because they are flushed.
+     * Reloads each entity that may belong to a row. An entity is skipped only if its id is a number that appears in no
+     * column of the row. Reloading too many entities does no harm, because their changes have been flushed.
      *
      * @param row the values of the row
      */

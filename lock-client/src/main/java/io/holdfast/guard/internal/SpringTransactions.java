@@ -55,11 +55,15 @@ public final class SpringTransactions {
                 : current();
     }
 
-    /** {@return whether a connection belongs to a transaction of Spring. The application can have opened another} */
+    /**
+     * {@return whether a connection belongs to the current Spring transaction} The result is false for a separate
+     * connection that the application has opened itself.
+     */
     public static boolean commits(Connection connection) throws SQLException {
         for (Object holder : resources(CONNECTION_HOLDER)) {
             Connection own = (Connection) call(holder, CONNECTION_HOLDER, "getConnection");
-            // Spring hands out proxies, but the metadata names the connection of the pool.
+            // Compare the connections that the metadata returns. Spring hands out proxies, but the metadata returns the
+            // pool's connection behind the proxy.
             if (own.getMetaData()
                     .getConnection()
                     .equals(connection.getMetaData().getConnection())) {
@@ -88,7 +92,10 @@ public final class SpringTransactions {
         return type(type).filter(it -> it.isInstance(object)).isPresent();
     }
 
-    /** {@return the result of a public method whose parameters have the type {@code Object}; true if it has none} */
+    /**
+     * {@return the result of a public method whose parameters have the type {@code Object}} The result is true if the
+     * method is void or returns null.
+     */
     static Object call(@Nullable Object target, String type, String method, Object... arguments) {
         return invoke(target, type, method, Collections.nCopies(arguments.length, Object.class), arguments);
     }

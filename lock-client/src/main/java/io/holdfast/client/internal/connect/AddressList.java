@@ -25,8 +25,8 @@ public final class AddressList {
     private final List<String> configured;
     private final Endpoints connections;
 
-    // Calls read these two without the monitor, because the watchdog must not wait for it behind a crowd of callers.
-    // The monitor guards their changes, and the other fields that are not thread safe.
+    // These two fields are read without the monitor, so that the thread that renews leases never waits behind many
+    // callers. The monitor guards changes to them, and all other fields that are not thread safe.
     private volatile String first;
     private volatile List<String> announced = List.of();
 
@@ -101,11 +101,12 @@ public final class AddressList {
         }
     }
 
-    /** Learns which node is at an address, and the members. */
+    /** Records which node has answered at an address, and updates the addresses of the members from its status. */
     synchronized void learn(String address, GetNodeStatusResponse status) {
         idByAddress.put(address, status.getNodeId());
         failed.remove(address);
-        // A node that knows no leader may have been removed from the cluster. So its list only adds members.
+        // If the node knows no leader, its list of members can only add addresses, not remove any. Such a node may have
+        // been removed from the cluster, so its list can be out of date.
         if (!status.getLeaderId().isEmpty()) {
             announcedById.clear();
         }

@@ -177,8 +177,8 @@ public final class Channels implements Endpoints {
     }
 
     /**
-     * {@return channels without TLS that send an access token only to some endpoints} Without TLS, nothing tells a
-     * member from another server at the address that it announces.
+     * {@return channels without TLS that send an access token only to the given endpoints} Without TLS, the client
+     * cannot verify that the server at an announced address is a member, and another server must not receive the token.
      */
     public static Channels onlyTo(List<String> endpoints, Supplier<String> accessToken) {
         ChannelCredentials plain = InsecureChannelCredentials.create();
@@ -267,7 +267,7 @@ public final class Channels implements Endpoints {
     public void reconnect(String endpoint, boolean isShared) {
         open.computeIfPresent(endpoint, (_, present) -> {
             boolean isReady = present.channel.getState(false) == ConnectivityState.READY;
-            // The other races of this client can have replaced the connection just now.
+            // Keep a connection that is still new, because another race of this client may have just opened it.
             long minAge = isReady || isShared ? 2 * MIN_AGE_NANOS : MAX_OPENING_NANOS;
             boolean isAlive = !isShared && present.hasReceivedSince(System.nanoTime() - MIN_AGE_NANOS);
             if (isAlive || present.sockets.ageNanos() < minAge) {

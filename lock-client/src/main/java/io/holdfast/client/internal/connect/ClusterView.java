@@ -117,7 +117,7 @@ public final class ClusterView {
         return known.objection(header.getClusterId());
     }
 
-    /** Learns from the response of the leader who it is, and which lease time it is. */
+    /** Records the id of the leader and the lease time from a response of the leader. */
     public void learn(AnswerHeader header) {
         if (objection(header).isEmpty()) {
             if (known.id().isEmpty()) {
@@ -142,7 +142,9 @@ public final class ClusterView {
         if (status.getServing()) {
             adoptIfFirst(status.getClusterId(), status.getEpoch());
             if (status.getEpoch() > known.epoch()) {
-                known = KnownCluster.of(known.id(), status.getEpoch()); // only a status has it, and none of 0.8.0
+                // The client learns the epoch here, because only a status contains it. Nodes of version 0.8.0 do not
+                // report it.
+                known = KnownCluster.of(known.id(), status.getEpoch());
             }
             learnLeaseTime(status.getLeaseTime());
             leaderId = status.getLeaderId();
@@ -151,7 +153,8 @@ public final class ClusterView {
 
     private synchronized void adoptIfFirst(String id, long epoch) {
         if (known.id().isEmpty() && !id.isEmpty()) {
-            connections.useCluster(id); // before any other thread can see the id
+            // The connections must know the id before any other thread can see it.
+            connections.useCluster(id);
             known = KnownCluster.of(id, epoch);
         }
     }

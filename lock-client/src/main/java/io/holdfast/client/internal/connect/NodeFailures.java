@@ -59,7 +59,10 @@ final class NodeFailures {
         problems.put(AddressList.endpointOf(address), problem);
     }
 
-    /** Records that a caller has left. Returns whether its response was due, and no other one has arrived since. */
+    /**
+     * Records that a caller has stopped waiting for a node, and returns whether that node is silent. A node is silent
+     * if the response was already due and the client has received no response since that time.
+     */
     synchronized boolean noteSilence(String address, long dueNanos) {
         boolean isSilent = clock.nanoTime() - dueNanos >= 0 && dueNanos - answeredAtNanos >= 0;
         if (isSilent && !problems.containsKey(AddressList.endpointOf(address))) {
@@ -68,7 +71,10 @@ final class NodeFailures {
         return isSilent;
     }
 
-    /** Records that an address has won a search. That does not show that calls succeed there. */
+    /**
+     * Records that an address has won a search, so that it no longer counts as silent. Other problems of the address
+     * stay, because a successful status request does not show that calls succeed there.
+     */
     synchronized void noteStatus(String address) {
         problems.remove(AddressList.endpointOf(address), SILENT);
     }
@@ -85,7 +91,10 @@ final class NodeFailures {
         }
     }
 
-    /** Uses another thread, because the log can block, and the caller can be the thread that renews leases. */
+    /**
+     * Writes to the log in another thread, because logging can block, and the caller can be the thread that renews
+     * leases.
+     */
     static void logLater(Runnable line) {
         Thread.ofPlatform().name("holdfast-log").daemon().start(line);
     }

@@ -26,11 +26,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the address for the calls of a client, with a {@link Race} of status requests, and then moves to the leader. A
- * search continues if its callers leave. {@link ClusterView} keeps the results. Thread safe.
+ * Finds the address to which a client sends its calls. A {@link Race} of status requests finds a working node, and the
+ * calls move to the leader later. A search continues even if its callers stop waiting. {@link ClusterView} keeps the
+ * results. Thread safe.
  */
 public final class NodeSearch {
-    /** A search has the delays of a renewal with the default TTL. */
+    /** A search uses the same delay between its steps as the renewal of a lease with this TTL, which is the default. */
     private static final long TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long MAX_STATUS_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -51,13 +52,14 @@ public final class NodeSearch {
     private final AtomicReference<CompletableFuture<Boolean>> latest =
             new AtomicReference<>(CompletableFuture.completedFuture(false));
 
-    // Whether the configured addresses have been compared. Set once.
+    // Whether the first contact is complete, which decides which cluster the client uses. Never reset.
     private volatile boolean hasMet;
 
     // The last error of each address, which a caller diagnoses if no node is found.
     private final Map<String, StatusRuntimeException> errors = new ConcurrentHashMap<>();
 
-    // The times of the last two races. The shorter one counts, so that one election does not slow down the next race.
+    // The response times of the last two races. The delay of the next race depends on the shorter one, so that one slow
+    // response during an election does not slow down that race.
     private volatile long lastResponseNanos;
     private volatile long responseNanos;
 
@@ -111,7 +113,9 @@ public final class NodeSearch {
         }
     }
 
-    /** Makes the first contact as {@link #meet}, or else searches once for a node that serves. */
+    /**
+     * Makes the first contact like {@link #meet}. After the first contact, searches once for a node that is serving.
+     */
     void find(Duration timeout) throws InterruptedException {
         finding.run(timeout, this::findWithin);
     }
@@ -153,7 +157,10 @@ public final class NodeSearch {
         }
     }
 
-    /** One address needs no race. The caller asks it, which also works in the virtual time of a test. */
+    /**
+     * Asks the only address for its status, without a race. The request runs in the thread of the caller, so it also
+     * works in a test with virtual time.
+     */
     private CompletableFuture<Boolean> askAlone(long limitNanos) throws InterruptedException {
         String address = addresses.first();
         CompletableFuture<Boolean> search = new CompletableFuture<>();
@@ -188,7 +195,10 @@ public final class NodeSearch {
                         + hint + Router.NEXT_STEP);
     }
 
-    /** {@return whether a call can be sent} It waits for a search, because that can choose another address. */
+    /**
+     * {@return whether a call can be sent} If a search is running and there are several addresses, this method waits
+     * for the search, because the search can choose another address.
+     */
     boolean awaitAddress(long nanos, Context context) throws InterruptedException {
         CompletableFuture<Boolean> search = latest.get();
         return search.isDone() || addresses.all().size() == 1 || isDoneWithin(search, nanos, context);
@@ -227,7 +237,10 @@ public final class NodeSearch {
         var _ = start();
     }
 
-    /** Starts a search if a caller has waited in vain, so that short calls leave a silent node too. */
+    /**
+     * Starts a search if a caller has given up on a silent node. Otherwise calls that end before an attempt times out
+     * would use the silent node forever.
+     */
     void callerLeft(String address, long dueNanos) {
         if (failures.noteSilence(address, dueNanos)) {
             var _ = start();
@@ -259,7 +272,11 @@ public final class NodeSearch {
         return addresses.hasAnswers() ? "" : nodes.tlsHint(AddressList.endpointOf(address), failure);
     }
 
-    /** The first contact can be any node. Later, only a node of the cluster or its successor wins, if it serves. */
+    /**
+     * Throws an exception unless a node can win the search. At the first contact, any node can win, except that it must
+     * report a cluster id if the user has set an identity. Later, the node must be serving, and must belong to the
+     * client's cluster or to one that was restored from it.
+     */
     private void requireValid(String address, GetNodeStatusResponse status) {
         if (hasMet) {
             cluster.changeIfNewer(status);
@@ -322,7 +339,8 @@ public final class NodeSearch {
         public void failed(String address, StatusRuntimeException why) {
             CallFailure failure = CallFailure.of(why);
             if (failure.isDenied() && addresses.isConfigured(address)) {
-                race.end(); // all nodes have the same access tokens
+                // End the race: all nodes accept the same access tokens, so the others would refuse the request too.
+                race.end();
                 var _ = hasMet ? search.complete(false) : search.completeExceptionally(failure.toException(false));
             } else {
                 noteError(address, why);
@@ -369,7 +387,8 @@ public final class NodeSearch {
         Map<String, GetNodeStatusResponse> configured = new LinkedHashMap<>(answers);
         configured.keySet().removeIf(it -> !addresses.isConfigured(it));
         cluster.choose(configured);
-        // The best node is the last one: the leader, or else one that serves.
+        // Each node moves to the front in turn, so the best one must come last: the leader, or else a node that is
+        // serving.
         answers.entrySet().stream()
                 .filter(it -> it.getValue().getClusterId().equals(cluster.clusterId()))
                 .sorted((a, b) -> Integer.compare(rank(a.getValue()), rank(b.getValue())))
@@ -388,8 +407,9 @@ public final class NodeSearch {
     }
 
     /**
-     * Asks a node that has just answered for the members, if they are old or the leader may be elsewhere. Calls move to
-     * the leader as soon as it has answered too. Does not wait.
+     * Refreshes the list of members in the background, from a node that has just answered. It does so if the list is
+     * old, or sooner if the leader or the address in use has changed. If the leader is at another address, calls move
+     * there as soon as the leader has answered a status request.
      */
     public void refresh(String address) {
         Refresh last = refreshed.get();

@@ -152,7 +152,8 @@ final class NodeSockets extends SocketFactory {
             Socket socket = new RecordingSocket();
             int limit = i + 1 < addresses.size() ? NEXT_ADDRESS_MILLIS : CONNECT_TIMEOUT_MILLIS;
             try {
-                // gRPC sets this only after the TLS handshake, which would wait 40 ms for a delayed acknowledgement.
+                // Set TCP_NODELAY before the TLS handshake. gRPC sets it only afterwards, so the handshake would wait
+                // 40 ms for a delayed acknowledgement.
                 socket.setTcpNoDelay(true);
                 socket.connect(new InetSocketAddress(addresses.get((slot + i) % addresses.size()), toPort), limit);
                 return socket;

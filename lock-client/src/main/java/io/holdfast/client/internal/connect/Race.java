@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
  * Sends one request to more and more addresses, until one gives a valid answer (docs/developers/failover.md). Only for
  * the thread of the scheduler.
  *
- * <p>The race has {@link #STEPS} steps, with a delay between them. Each step begins at most one attempt, and a failure
- * begins one at an address that has not been asked yet. That limits the load while a cluster has no leader.
+ * <p>The race has {@link #STEPS} steps, with a delay between them. Each step begins at most one attempt. If an attempt
+ * fails, the race also begins one at once, but only at an address that it has not asked yet. These rules limit the load
+ * while a cluster has no leader.
  */
 public final class Race {
     static final int STEPS = 12;
@@ -48,14 +49,14 @@ public final class Race {
          */
         Runnable send(Attempt attempt);
 
-        /** Receives the failure of an attempt, and the silence of one when the race is lost. */
+        /** Called when an attempt fails. If the race is lost, also called for each attempt that has had no answer. */
         void failed(String address, StatusRuntimeException why);
 
         /** Reports that no address has given a valid answer in time. */
         void lost();
     }
 
-    /** When an address is asked next. */
+    /** The state of one address in this race, which decides when the address is asked next. */
     private static final class Turn {
         int dueStep = -1;
         int connectedStep = -REPEAT_STEPS;
@@ -80,7 +81,10 @@ public final class Race {
             return open.contains(this);
         }
 
-        /** Reports the valid answer of an open attempt. That ends the race, and other calls follow the winner. */
+        /**
+         * Reports the valid answer of an open attempt. The race ends, and the client's other calls use this address
+         * too.
+         */
         public void win() {
             open.remove(this);
             addresses.moveToFront(address);
@@ -108,7 +112,10 @@ public final class Race {
         this.request = request;
     }
 
-    /** {@return the delay between two steps} It grows with slow answers, as far as the lease has time for that. */
+    /**
+     * {@return the delay between two steps} The delay is 250 ms, or more if nodes answer slowly or the TTL is long. It
+     * is at most an eighth of the TTL, so that the lease has time for several steps, but never less than 50 ms.
+     */
     static long delayNanos(long ttlNanos, long responseNanos) {
         long wanted = Math.max(USUAL_DELAY_NANOS, Math.max(2 * responseNanos, Math.min(ttlNanos, LONG_TTL_NANOS) / 40));
         return Math.min(wanted, Math.max(ttlNanos / 8, MIN_DELAY_NANOS));
@@ -153,7 +160,11 @@ public final class Race {
         return turns.computeIfAbsent(address, _ -> new Turn());
     }
 
-    /** Addresses that have not been asked come first. Then a load balancer, so that failing members cannot delay it. */
+    /**
+     * Returns the rank of an address; the lowest rank is asked next. Addresses that have not been asked yet come first.
+     * Next comes a load balancer that is due for a new connection, so that retries at failing members cannot delay it.
+     * The other addresses follow in the order in which they are due.
+     */
     private int placeOf(String address) {
         Turn turn = turnOf(address);
         boolean needsConnection =
@@ -171,8 +182,9 @@ public final class Race {
         if (isOver || turn.dueStep > latestStep) {
             return;
         }
-        // Only the first attempt uses an old connection, which can be dead. At a member, more would only add
-        // handshakes.
+        // If this attempt gets no answer, the race repeats it on a new connection in only two cases. The first attempt
+        // of a race uses an existing connection, which can be dead. At a load balancer, a new connection can lead to
+        // another node. In all other cases, a repetition would only add handshakes.
         boolean isShared = addresses.isShared(address);
         turn.dueStep = isShared || (isFirst && addresses.hasAnswers()) ? step + REPEAT_STEPS : STEPS;
         if (!isFirst && (isShared || !turn.hasFailed) && step - turn.connectedStep >= REPEAT_STEPS) {

@@ -34,7 +34,7 @@ final class WrongPortProbe {
         return asRaftPort(endpoint).or(() -> asHttpPort(endpoint, credentials));
     }
 
-    /** The request has no credentials. */
+    /** Checks whether an endpoint is an HTTP port. The probe sends no access token and no client certificate. */
     private static Optional<String> asHttpPort(String endpoint, ChannelCredentials credentials) {
         HostAndPort to = HostAndPort.fromString(endpoint);
         try (Socket socket =

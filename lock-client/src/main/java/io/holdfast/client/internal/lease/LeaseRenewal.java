@@ -99,7 +99,8 @@ public final class LeaseRenewal implements RenewalSender.Result {
     }
 
     private void send() {
-        // With the usual TTL, a new leader is elected within this time.
+        // A renewal counts as late after a quarter of the TTL. With the usual TTL, that is enough time to elect a new
+        // leader.
         long limitNanos = Math.max(1_000_000, lease.ttl().toNanos() / LIMITS_PER_TTL);
         try {
             watchdog.renewals().renew(new RenewalSender.Due(subject, lease, lease.deadlineNanos(), limitNanos, this));

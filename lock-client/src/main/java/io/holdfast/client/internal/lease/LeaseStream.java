@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
 public final class LeaseStream implements RenewalSender {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseStream.class);
 
-    /** Renewals with a shorter time limit have a stream of their own, or they would hurry the races of the others. */
+    /**
+     * Renewals whose time limit is below this value use a separate stream. On a common stream, they would shorten the
+     * delays in the races of all other renewals.
+     */
     private static final long SHORT_LIMIT_NANOS = 500_000_000;
 
     /** A renewal waits for this part of its time limit, so that others can join the message. */
@@ -99,7 +102,8 @@ public final class LeaseStream implements RenewalSender {
         if (sent == null) {
             plan(due.limitNanos());
         } else {
-            // This renewal waits for that race, so its TTL counts for the race too.
+            // This renewal must wait for the running race, so shorten the delay of that race to suit this renewal's
+            // TTL.
             sent.race.hurry(router.search().delayNanos(due.limitNanos() * LeaseRenewal.LIMITS_PER_TTL));
         }
     }
@@ -175,8 +179,9 @@ public final class LeaseStream implements RenewalSender {
     }
 
     /**
-     * The message is too large, or one of its renewals is invalid or not permitted. So it is repeated in halves, until
-     * only that renewal is left.
+     * Handles a message that was refused because it is too large, or because one of its renewals is invalid or not
+     * permitted. The renewals are sent again in messages of half the size, until a refused renewal is alone in its
+     * message. Only that renewal fails.
      */
     private void refused(RenewalBatch batch, CallFailure failure) {
         if (batch.size() == 1) {
@@ -222,7 +227,7 @@ public final class LeaseStream implements RenewalSender {
             CallFailure failure = CallFailure.of(why);
             router.search().learn(failure);
             if (failure.isDenied()) {
-                // The next node can know newer permissions.
+                // Ask another node first next time, because that node may have newer permissions.
                 router.cluster().addresses().moveToBack(address);
             }
             if (failure.isInvalidRequest() || (failure.isDenied() && batch.size() > 1)) {
@@ -233,7 +238,8 @@ public final class LeaseStream implements RenewalSender {
             }
             problems.put(address, failure.message());
             if (failure.isDenied()) {
-                lost(); // the other renewals must not wait for this race
+                // End the race now, so that the other renewals do not wait for it.
+                lost();
             } else if (problems.keySet()
                     .containsAll(router.cluster().addresses().all())) {
                 reportDelay();
@@ -283,12 +289,13 @@ public final class LeaseStream implements RenewalSender {
     private final class Stream implements StreamObserver<KeepAliveResponse> {
         private final String address;
 
-        // The stream has sent this id, so it stays in that epoch.
+        // The id of the cluster when this stream was opened. The stream has sent this id, so it cannot be reused after
+        // the client has changed to another epoch.
         private final String clusterId = router.cluster().clusterId();
 
         private final StreamObserver<KeepAliveRequest> requests;
 
-        // Set before it is sent, and read when a response arrives.
+        // The latest message. Set before the message is sent, and read when a response arrives.
         private volatile @Nullable Message last;
 
         Stream(String address) {

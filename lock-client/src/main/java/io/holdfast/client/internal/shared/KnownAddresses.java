@@ -98,7 +98,7 @@ public final class KnownAddresses {
         private boolean isAsking;
         private long askedNanos;
 
-        // Each call of a client can read it, so that needs no monitor.
+        // Volatile, so that the calls of a client can read the count without the monitor.
         private volatile int count;
 
         Host(String name) {
