@@ -107,12 +107,13 @@ func (l *addressList) addressOf(nodeID string) (_ address, ok bool) {
 	return announced, slices.Contains(l.order, announced)
 }
 
-// learn records which node is at an address, and the members.
+// learn records which node has answered at an address, and updates the addresses of the members from its status.
 func (l *addressList) learn(a address, status wire.Status) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ids[a] = status.NodeID
-	// A node that knows no leader may have been removed from the cluster. So its list only adds members.
+	// If the node knows no leader, its list of members can only add addresses, not remove any. Such a node may have
+	// been removed from the cluster, so its list can be out of date.
 	maps.DeleteFunc(l.announced, func(id, _ string) bool {
 		return status.LeaderID != "" && !slices.ContainsFunc(status.Members, func(it wire.Member) bool { return it.NodeID == id })
 	})
@@ -122,7 +123,8 @@ func (l *addressList) learn(a address, status wire.Status) {
 	}
 }
 
-// announcedIn returns the HTTP port of each member. A client that uses a proxy at another port or path stays there.
+// announcedIn returns the HTTP URL of each member. The result is empty if the client has reached the node through a
+// proxy with another port or a path. Such a client keeps using only its configured endpoints.
 func announcedIn(a address, status wire.Status) map[string]string {
 	used, err := url.Parse(a.url)
 	if err != nil || used.Path != "" {

@@ -47,7 +47,8 @@ func (f *failures) put(endpoint, problem string) {
 	f.problems[endpoint] = problem
 }
 
-// noteSilence records that a caller has left. It reports whether its answer was due, and no other one has arrived since.
+// noteSilence records that a caller has stopped waiting for a node, and reports whether that node is silent. A node is
+// silent if the response was already due and the client has received no response since that time.
 func (f *failures) noteSilence(endpoint string, due time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -58,7 +59,8 @@ func (f *failures) noteSilence(endpoint string, due time.Time) bool {
 	return isSilent
 }
 
-// noteStatus records that an address has won a search. That does not show that calls succeed there.
+// noteStatus records that an address has won a search, so that it no longer counts as silent. Other problems of the
+// address stay, because a successful status request does not show that calls succeed there.
 func (f *failures) noteStatus(endpoint string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -145,7 +145,8 @@ func (h *Held) startRelease() {
 		}
 		r.client.holds.remove(h)
 		if h.endSpan != nil && loss == nil {
-			h.endSpan(asError(h.loss)) // only this goroutine still writes it
+			// Reading h.loss needs no mutex here, because only this goroutine still writes it.
+			h.endSpan(asError(h.loss))
 		}
 	})
 }

@@ -35,7 +35,9 @@ func (c knownCluster) objection(other knownCluster) string {
 	return ""
 }
 
-// after returns the cluster to use after a node of another one has served.
+// after returns the cluster to use after a node has reported the other one. That is the other cluster if its identity
+// is permitted, and either the client knows no cluster yet or the other epoch is higher. Otherwise the client keeps its
+// cluster.
 func (c knownCluster) after(other knownCluster) knownCluster {
 	if other.id != "" && !c.isForeign(other) && (c.id == "" || other.epoch > c.epoch) {
 		return other
@@ -43,7 +45,8 @@ func (c knownCluster) after(other knownCluster) knownCluster {
 	return c
 }
 
-// choose returns the highest epoch that the endpoints of a new client report, and refuses two clusters.
+// choose returns the cluster with the highest epoch among those that the endpoints of a new client report. It fails if
+// the endpoints belong to different clusters.
 func (c knownCluster) choose(reported []*report) (knownCluster, *Error) {
 	named := slices.DeleteFunc(slices.Clone(reported), func(it *report) bool { return it.cluster.id == "" })
 	permitted := slices.DeleteFunc(slices.Clone(named), func(it *report) bool { return c.isForeign(it.cluster) })

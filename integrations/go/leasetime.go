@@ -46,7 +46,8 @@ func (n *nodes) recentLeaseTime(ctx context.Context, timeout time.Duration) (int
 	if value, ok := n.leaseTime.recent(); ok {
 		return value, nil
 	}
-	// With the time of a node that has not caught up, the leader would refuse the request as too old.
+	// The search has found no recent lease time, so ask the leader. A node that has not caught up would report an old
+	// time, and the leader would refuse a request with that time.
 	ofLeader, err := n.send(ctx, call{path: membersPath, timeout: time.Until(end), attempt: attemptTime(n.config.Timeout)})
 	if err != nil {
 		return 0, err

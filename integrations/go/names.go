@@ -35,7 +35,7 @@ type knownHost struct {
 	err       error
 }
 
-// dial tries each address of a name, beginning with the one at a position.
+// dial tries each IP address of a host name, beginning with the one at the index slot.
 func (n *names) dial(ctx context.Context, network, address string, slot int) (net.Conn, error) {
 	var dialer net.Dialer
 	name, port, err := net.SplitHostPort(address)

@@ -62,7 +62,8 @@ func newNodes(client *Client, config settings, transport transportMaker) *nodes 
 	}
 	n.addresses = &addressList{configured: config.Endpoints, names: n.names, order: []address{{url: config.Endpoints[0]}},
 		announced: map[string]string{}, ids: map[address]string{},
-		// Without TLS, nothing tells a member from another server at its address, which must not get the token.
+		// With an access token and without TLS, the client does not use announced addresses. It could not verify that
+		// the server at such an address is a member, and another server must not receive the token.
 		mayUse: func(announced string) bool { return strings.HasPrefix(announced, "https:") || config.token.get() == "" }}
 	if transport == nil {
 		transport = dialer{settings: config, names: n.names, warn: client.warn}.newTransport
@@ -74,7 +75,8 @@ func newNodes(client *Client, config settings, transport transportMaker) *nodes 
 
 func (n *nodes) cluster() knownCluster { return *n.known.Load() }
 
-// changeCluster continues with a cluster if it is the first or has a higher epoch. The leases of the previous id are lost.
+// changeCluster switches to the reported cluster if the client knows none yet, or if the reported one has a higher
+// epoch. If the id changes, all leases from the previous cluster are lost.
 func (n *nodes) changeCluster(reported knownCluster) {
 	for {
 		before := n.known.Load()
@@ -139,7 +141,9 @@ func (n *nodes) send(ctx context.Context, c call) (*answer, *Error) {
 				due = due.Add(time.Duration(c.body.OpenMillis) * time.Millisecond)
 			}
 			if err.Err == ErrUnavailable && n.calls.failures.noteSilence(a.url, due) {
-				n.search.start() // so that short calls leave a silent node too
+				// The caller has given up on a silent node, so search for another one. Otherwise calls that end before
+				// an attempt times out would use the silent node forever.
+				n.search.start()
 			}
 			break
 		}
@@ -173,7 +177,8 @@ func (n *nodes) renew(r *route, body *wire.Request, ttl time.Duration) (*answer,
 		if err != nil && err.Reason == "OTHER_CLUSTER" {
 			n.search.start()
 		} else if err != nil && (err.isOfCredentials || err.isOfAddress) {
-			// These refusals concern no single lock, and can come from another server at that address.
+			// Treat these refusals as a failure of this address, so that the race continues. They do not concern a
+			// particular lock, and can come from a server that is not part of the cluster.
 			err = nodeFailure(err.Message, false)
 		}
 		return result, err

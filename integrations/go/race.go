@@ -8,17 +8,18 @@ import (
 
 const (
 	raceSteps   = 12
-	repeatSteps = 4 // after which an address that is silent can get the request again, on a new connection
+	repeatSteps = 4 // after this many steps, a silent address can get the request again, on a new connection
 
 	usualDelay, minDelay, longTTL = 250 * time.Millisecond, 50 * time.Millisecond, time.Minute
 )
 
-// raceDelay is the time between two steps. It grows with slow answers, as far as the lease has time for that.
+// raceDelay returns the time between two steps. The delay is 250 ms, or more if nodes answer slowly or the TTL is long.
+// It is at most an eighth of the TTL, so that the lease has time for several steps, but never less than 50 ms.
 func raceDelay(ttl, response time.Duration) time.Duration {
 	return min(max(usualDelay, 2*response, min(ttl, longTTL)/40), max(ttl/8, minDelay))
 }
 
-// raceTurn says when an address is asked next.
+// raceTurn is the state of one address in a race, which decides when the address is asked next.
 type raceTurn struct {
 	dueStep, connectedStep int
 	hasFailed              bool
@@ -27,8 +28,8 @@ type raceTurn struct {
 // race sends one request to more and more addresses, until one gives a valid answer (docs/developers/failover.md).
 // Other calls then follow the winner. An error other than ErrUnavailable ends the race.
 //
-// Each step begins at most one attempt, and a failure begins one at an address that has not been asked yet. That limits
-// the load while a cluster has no leader.
+// Each step begins at most one attempt. If an attempt fails, the race also begins one at once, but only at an address
+// that it has not asked yet. These rules limit the load while a cluster has no leader.
 func race[T any](ctx context.Context, n *nodes, r *route, delay time.Duration,
 	send func(context.Context, address) (T, *Error)) (answer T, winner address, _ *Error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -47,7 +48,9 @@ func race[T any](ctx context.Context, n *nodes, r *route, delay time.Duration,
 		}
 		return turns[a]
 	}
-	// Addresses that have not been asked come first. Then a load balancer, so that failing members cannot delay it.
+	// placeOf returns the rank of an address; the lowest rank is asked next. Addresses that have not been asked yet
+	// come first. Next comes a load balancer that is due for a new connection, so that retries at failing members
+	// cannot delay it. The other addresses follow in the order in which they are due.
 	placeOf := func(a address) int {
 		turn := turnOf(a)
 		if turn.dueStep < 0 {
@@ -65,7 +68,9 @@ func race[T any](ctx context.Context, n *nodes, r *route, delay time.Duration,
 		if turn.dueStep > latestStep {
 			return
 		}
-		// Only the first attempt uses an old connection, which can be dead. At a member, more would only add handshakes.
+		// If this attempt gets no answer, the race repeats it on a new connection in only two cases. The first attempt
+		// of a race uses an existing connection, which can be dead. At a load balancer, a new connection can lead to
+		// another node. In all other cases, a repetition would only add handshakes.
 		if turn.dueStep = raceSteps; isShared || isFirst && n.addresses.hasAnswers() {
 			turn.dueStep = step + repeatSteps
 		}

@@ -156,7 +156,8 @@ func exchange(transport http.RoundTripper, request *http.Request, limit time.Dur
 	return result, nil
 }
 
-// read reports whether a body is from a node. The success of another service must not count as a renewal.
+// read parses the body of a response, and reports whether it comes from a Holdfast node. Without this check, the status
+// 200 of another service could count as a renewal.
 func (r *response) read(text []byte, isStatus bool) bool {
 	switch {
 	case r.status != http.StatusOK:

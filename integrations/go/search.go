@@ -26,7 +26,7 @@ type nodeSearch struct {
 	responses [2]time.Duration // of the last races; the shorter one counts, so one election does not slow the next race
 }
 
-// search continues if its callers leave.
+// search is one race of status requests. It continues even if its callers stop waiting.
 type search struct {
 	done     chan struct{}
 	hasFound bool
@@ -97,7 +97,8 @@ func (s *nodeSearch) await(ctx context.Context, end time.Time, lastProblem strin
 		select {
 		case <-search.done:
 			if search.err != nil {
-				own := *search.err // each caller changes its error
+				// Return a copy of the error, because each caller modifies the error that it receives.
+				own := *search.err
 				return &own
 			} else if search.hasFound || s.hasMet.Load() {
 				return nil
@@ -139,8 +140,9 @@ func (s *nodeSearch) find() *Error {
 	return nil
 }
 
-// requireValid accepts any node as the first contact. Later, only a node of the cluster or its successor wins, if it
-// serves.
+// requireValid returns an error unless a node can win the search. At the first contact, any node can win, except that
+// it must report a cluster id if the user has set an identity. Later, the node must be serving, and must belong to the
+// client's cluster or to one that was restored from it.
 func (s *nodeSearch) requireValid(r *report, isFirstContact bool) *Error {
 	if objection := s.cluster().after(r.cluster).objection(r.cluster); objection != "" && !isFirstContact {
 		return nodeFailure(objection, false)
@@ -178,7 +180,8 @@ func (s *nodeSearch) compare(first *report) *Error {
 	}
 	s.changeCluster(cluster)
 	slices.SortStableFunc(answers, func(a, b *report) int { return b.rank() - a.rank() })
-	for _, it := range slices.Backward(answers) { // the best node comes last
+	// Each node moves to the front in turn, so the best one must come last: the leader, or else a node that is serving.
+	for _, it := range slices.Backward(answers) {
 		if it.cluster.id == cluster.id && s.learn(it) {
 			s.addresses.moveToFront(it.from)
 		}
@@ -188,14 +191,16 @@ func (s *nodeSearch) compare(first *report) *Error {
 	return nil
 }
 
-// learn returns false, and learns nothing, if the node belongs to another cluster or epoch.
+// learn records the members and the lease time from the status of a node. It returns false, and records nothing, if the
+// node belongs to another cluster or epoch.
 func (s *nodeSearch) learn(r *report) bool {
 	if s.cluster().objection(r.cluster) != "" {
 		return false
 	}
 	s.addresses.learn(r.from, r.Status)
 	if r.Serving {
-		s.changeCluster(r.cluster) // only a status has the epoch, and none of 0.8.0
+		// The client learns the epoch here, because only a status contains it. Nodes of version 0.8.0 do not report it.
+		s.changeCluster(r.cluster)
 		s.leaseTime.set(r.LeaseTime, r.sent)
 	}
 	s.mu.Lock()
@@ -210,7 +215,8 @@ func (s *nodeSearch) noteRefresh(leader string) {
 	s.refreshed = refresh{time.Now(), s.addresses.first(), leader}
 }
 
-// refresh asks a node that has just answered for the members, if they are old or the leader may be elsewhere.
+// refresh updates the list of members in the background, from a node that has just answered. It does so if the list is
+// old, or sooner if the leader or the address in use has changed.
 func (s *nodeSearch) refresh(r *route, a address, leader string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -221,8 +227,8 @@ func (s *nodeSearch) refresh(r *route, a address, leader string) {
 	}
 }
 
-// followLeader moves the calls to the leader as soon as it has answered. The next call or refresh finds out about a
-// failure.
+// followLeader asks a node who the leader is, and moves the calls there as soon as the leader has answered a status
+// request. It ignores failures, because the next call or refresh detects them.
 func (s *nodeSearch) followLeader(r *route, a address) {
 	status, err := s.status(s.client.life, r, a, maxStatus)
 	if err != nil || !s.learn(status) {

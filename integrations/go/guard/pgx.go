@@ -41,7 +41,8 @@ func PgxPool[R Rows, Tx interface {
 }) *Database[Tx] {
 	db := &Database[Tx]{dialect: PostgreSQL, pool: pool, begin: func(ctx context.Context) (open[Tx], error) {
 		tx, err := pool.Begin(ctx)
-		// After a cancelled commit, the program would not know its outcome.
+		// Do not let ctx cancel the commit or the rollback. After a cancelled commit, the program would not know
+		// whether the transaction was stored.
 		lasting := context.WithoutCancel(ctx)
 		commit, rollback := func() error { return tx.Commit(lasting) }, func() error { return tx.Rollback(lasting) }
 		return open[Tx]{tx, Pgx[R](tx), commit, rollback}, err

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// This module imports no driver, so it knows an error by its SQL state or its text.
+// This module imports no database driver, so it recognizes an error by its SQL state or its text.
 var (
 	notInstalled = regexp.MustCompile(`^(3F000|42883)$|Error 1146|no such table`)
 	conflict     = regexp.MustCompile(`^(40001|40P01)$|Error (1213|1020)`)
@@ -60,7 +60,8 @@ func present(ctx context.Context, tx Handle, dialect Dialect, fence Fence, resou
 	if err != nil {
 		return err
 	}
-	return fence.Err() // the statement can have waited for an earlier holder
+	// Check the lock again, because the statement can have waited for an earlier holder.
+	return fence.Err()
 }
 
 func callFunction(ctx context.Context, tx Handle, _ Dialect, token int64, resources []string) error {
@@ -77,7 +78,9 @@ func callFunction(ctx context.Context, tx Handle, _ Dialect, token int64, resour
 	return nil
 }
 
-// writeTable sends its query last, because that begins the snapshot, which must not happen before all rows are locked.
+// writeTable writes the token to the rows of the resources, and then reads their newest token. The query must come
+// after the write, because the first query begins the snapshot of the transaction. A snapshot from before all rows are
+// locked could miss the commit of the previous holder.
 func writeTable(ctx context.Context, tx Handle, dialect Dialect, token int64, resources []string) error {
 	title, write, read := strings.Join(resources, ", "), &statement{}, &statement{}
 	for _, name := range resources {

@@ -51,7 +51,8 @@ func (u *update) selectStatement(where Where, columns []string) *statement {
 	}
 	s.text = fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT 2", strings.Join(selected, ", "), s.target(), s.condition(where))
 	if s.Dialect == MySQL {
-		// A plain read would see an old snapshot, or begin one for the later reads of the program.
+		// In MySQL, the query uses FOR UPDATE. A plain read would see an old snapshot of the transaction, or would
+		// begin a snapshot that makes the later reads of the application out of date.
 		s.text += " FOR UPDATE"
 	}
 	return s
@@ -114,7 +115,8 @@ func (s *statement) target() string {
 func (s *statement) quote(name string) string {
 	mark := `"`
 	if s.Dialect != PostgreSQL {
-		mark = "`" // SQLite takes an unknown "name" for a string
+		// Use backticks in SQLite too, because SQLite treats an unknown name in double quotes as a string.
+		mark = "`"
 	}
 	return mark + strings.ReplaceAll(name, mark, mark+mark) + mark
 }

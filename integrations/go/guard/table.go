@@ -87,7 +87,8 @@ func (u *update) run(ctx context.Context) (err error) {
 		return err
 	}
 	token := u.fence.Token()
-	// In MySQL, a subquery of the update would take a shared lock first, and two writers would deadlock.
+	// In MySQL, check the row with a separate locking query first. A subquery in the update would take a shared lock
+	// before the exclusive one, and two writers would deadlock.
 	var before int64
 	if u.Dialect == MySQL {
 		if before, err = u.checkRow(ctx, nil); err != nil {
@@ -149,8 +150,8 @@ func (u *update) write(ctx context.Context) (isWritten bool, err error) {
 	return true, u.checkColumn(ctx)
 }
 
-// checkColumn finds a column that is too small. It can store another number without an error, and would then accept
-// late writes.
+// checkColumn returns an error if the token column is too small for the token. The database can silently store a
+// smaller number in such a column, and the row would then accept late writes.
 func (u *update) checkColumn(ctx context.Context) error {
 	key, token := Where{}, u.fence.Token() // selects the row by the values that it has after the update
 	for column, value := range u.where {

@@ -14,7 +14,8 @@ import (
 	"holdfast"
 )
 
-// Each conflict means that another transaction has committed, so few tries are enough.
+// maxStarts is the maximum number of attempts to begin a transaction. Each conflict means that another transaction has
+// committed, so few attempts are enough.
 const maxStarts = 20
 
 // Database begins the transactions of [Transaction]. [SQL], [Begin] and [PgxPool] create one.
@@ -54,12 +55,13 @@ func Begin[Tx interface {
 }
 
 // Transaction takes a lock, begins a transaction, presents the token as its first statement, runs work, commits, and
-// releases the lock. It returns nil after the commit, even if the lock was lost afterwards. An error or a
-// panic of work rolls back, and so does a loss that the client knows of. The database needs the table of
-// "holdfast guard".
+// releases the lock. It returns nil after the commit, even if the lock was lost afterwards. The transaction is rolled
+// back if work returns an error or panics, or if the client knows before the commit that the lock is lost. The database
+// needs the table that the SQL of "holdfast guard" creates.
 //
-// A call with the context of work joins this transaction if it names only locks that this call has. Such calls take
-// turns, and if one fails, the transaction cannot commit. A nested call for another lock is refused.
+// A nested call, which uses the context that work receives, joins this transaction if the outer call already holds all
+// its locks. Nested calls run one at a time, and if one fails, the transaction cannot commit. A nested call for another
+// lock is refused.
 func Transaction[Tx any](
 	ctx context.Context, locks *holdfast.Client, name string, db *Database[Tx], work func(context.Context, Tx) error,
 	opts ...holdfast.Option,
@@ -97,7 +99,8 @@ func TransactionUnder[Tx any](
 	return transact(ctx, fence, []string{name}, db, work)
 }
 
-// transact repeats the start after a conflict. That is safe, because no code of the program has run yet.
+// transact runs work in a transaction. If the start fails with a serialization failure or a deadlock, it retries with a
+// new transaction. That is safe, because no code of the program has run yet.
 func transact[Tx any](
 	ctx context.Context, fence Fence, names []string, db *Database[Tx], work func(context.Context, Tx) error,
 ) error {
@@ -112,7 +115,8 @@ func transact[Tx any](
 func transactOnce[Tx any](
 	ctx context.Context, fence Fence, names []string, db *Database[Tx], work func(context.Context, Tx) error,
 ) (hasBegun bool, err error) {
-	// The end of ctx rolls back, but must not interrupt the commit.
+	// If ctx ends before the commit, the transaction is rolled back. Once the commit has begun, ctx must not interrupt
+	// it.
 	untilCommit, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	stopCancel := context.AfterFunc(ctx, cancel)
@@ -136,7 +140,8 @@ func transactOnce[Tx any](
 	if err := s.requireSuccess(); err != nil {
 		return true, err
 	}
-	// After an error that work has ignored, a commit could report success although the database has rolled back.
+	// Releasing the savepoint fails if the transaction has failed or ended. Without this check, a commit after an
+	// ignored error could report success although the database has rolled back.
 	_, err = execute(ctx, t.handle, title, &statement{text: "RELEASE SAVEPOINT holdfast_transaction"})
 	switch {
 	case fence.Err() != nil:
@@ -174,7 +179,8 @@ func (s *scope) run(ctx context.Context, work func(context.Context) error) (err 
 		if failure := err; failure != nil {
 			s.failure.CompareAndSwap(nil, &failure)
 		}
-		s.turn.Lock() // a nested call of another goroutine can still be running
+		// Wait for a nested call that is still running in another goroutine.
+		s.turn.Lock()
 		defer s.turn.Unlock()
 		s.hasEnded.Store(true)
 	}()
@@ -211,14 +217,16 @@ func join[Tx any](
 	return false, nil
 }
 
-// nest returns false if the scope has ended before the turn of the call.
+// nest waits for the turn of a nested call, and runs its work. It returns false, and runs nothing, if the scope has
+// ended meanwhile.
 func (s *scope) nest(ctx context.Context, work func(context.Context) error) (bool, error) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	if s.hasEnded.Load() {
 		return false, nil
 	}
-	// After a deadlock, MariaDB has rolled back, and each statement would commit itself.
+	// Refuse the nested call if the transaction has failed. After a deadlock, MariaDB has already rolled back, so each
+	// further statement would be committed on its own, without the guard.
 	if err := s.requireSuccess(); err != nil {
 		return true, err
 	}

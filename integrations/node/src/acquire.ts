@@ -37,7 +37,8 @@ export interface LockOptions {
   maxHoldMs?: number;
   /**
    * Holds the lock until the block and this open transaction have both ended. Pass a transaction of knex, or a
-   * `Transaction` with its hooks. If it asks again, it gets the same lock, with the same token. Its blocks take turns.
+   * `Transaction` with its hooks. If the same transaction asks for the lock again, it gets the same lock with the same
+   * token. The blocks of one transaction that use the lock run one at a time.
    */
   until?: Handle;
 }
@@ -173,7 +174,10 @@ export class Acquire {
     this.#laterCalls?.forEach((it) => inTurn(() => it.#wake?.()));
   }
 
-  /** A call with a limit is not refused for the lock of an ended transaction whose release is under way. */
+  /**
+   * Waits for the releases of locks whose transaction has just ended. This time does not count toward the call's time
+   * limit, so that the call is not refused because of a lock that is already being released.
+   */
   async #awaitReleases(releases: Promise<void>[]): Promise<void> {
     const start = performance.now();
     let isDone = false;

@@ -13,7 +13,10 @@ export interface Status {
   members?: { nodeId: string; endpoint: string; httpPort?: number }[];
 }
 
-/** @internal A host name with several IP addresses has an address for each. Equal addresses are the same object. */
+/**
+ * @internal One way to reach a node. A host name with several IP addresses has one `Address` for each. Equal addresses
+ * are the same object.
+ */
 export interface Address {
   readonly url: URL;
   readonly slot: number;
@@ -81,10 +84,11 @@ export class AddressList {
     return known.find((it) => nodeId && this.#ids.get(it) === nodeId) ?? known.find((it) => it.url.href === announced);
   }
 
-  /** Learns which node is at an address, and the members. */
+  /** Records which node has answered at an address, and updates the addresses of the members from its status. */
   learn(address: Address, status: Status): void {
     this.#ids.set(address, status.nodeId ?? "");
-    // A node that knows no leader may have been removed from the cluster. So its list only adds members.
+    // If the node knows no leader, its list of members can only add addresses, not remove any. Such a node may have
+    // been removed from the cluster, so its list can be out of date.
     const isKept = (id: string) => !status.leaderId || status.members?.some((it) => it.nodeId === id);
     this.#announced = new Map([...this.#announced.entries().filter(([id]) => isKept(id)), ...announcedIn(address, status)]);
     for (const url of this.#announced.values().filter(this.mayUse)) this.names.prepare(url.hostname);
@@ -92,7 +96,10 @@ export class AddressList {
   }
 }
 
-/** @internal Returns the HTTP port of each member. A client that uses a proxy at another port or path stays there. */
+/**
+ * @internal Returns the HTTP URL of each member. The result is empty if the client has reached the node through a proxy
+ * with another port or a path. Such a client keeps using only its configured endpoints.
+ */
 export function announcedIn({ url }: Address, { nodeId, members = [] }: Status): Map<string, URL> {
   const used = Number(url.port || (url.protocol === "https:" ? 443 : 80));
   if (url.pathname !== "/" || members.find((it) => it.nodeId === nodeId)?.httpPort !== used) return new Map();

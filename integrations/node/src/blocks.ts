@@ -4,7 +4,7 @@ import { NotAcquired } from "./errors.js";
 import type { Request } from "./request.js";
 import { inLaterTurn, onAbort } from "./turns.js";
 
-/** A block waits at least this long for each other one. */
+/** A block waits at least this long for each other block that has its lock, even if its own limit is shorter. */
 const LONG_WAIT_MS = 10_000;
 
 const enclosing = new AsyncLocalStorage<readonly Block[]>();

@@ -87,9 +87,12 @@ export class Client implements AsyncDisposable {
 
   /**
    * Runs work in a new transaction under one lock or several. The call takes the lock, presents its token as the first
-   * statement, runs the work, commits, and releases. An error or a known loss of the lock rolls back. The database
-   * needs the table of `holdfast guard`. A handle in an open transaction is refused, except that a nested call for
-   * locks that the outer call has joins it.
+   * statement, runs the work, commits, and releases the lock. The transaction is rolled back if the work throws, or if
+   * the client knows before the commit that the lock is lost. The database needs the table that the SQL of
+   * `holdfast guard` creates.
+   *
+   * A handle that is already in a transaction is refused, with one exception: a nested call joins the outer transaction
+   * if the outer call already holds all its locks.
    */
   transaction<D extends Handle, T>(name: Names, database: D, work: TransactionWork<D, T>): Promise<T>;
   transaction<D extends Handle, T>(
@@ -107,7 +110,8 @@ export class Client implements AsyncDisposable {
         use.enter();
         return await transact(new Held(use));
       } finally {
-        await use.endBlock().catch(() => {}); // the database has decided the outcome
+        // Ignore a loss of the lock here: the commit or rollback has already decided the outcome.
+        await use.endBlock().catch(() => {});
       }
     });
   }

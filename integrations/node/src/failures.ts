@@ -22,14 +22,20 @@ export class Failures {
     this.#problems.set(address, problem);
   }
 
-  /** Records that a caller has left. Tells whether its answer was due, and no other one has arrived since. */
+  /**
+   * Records that a caller has stopped waiting for a node, and tells whether that node is silent. A node is silent if
+   * the response was already due and the client has received no response since that time.
+   */
   noteSilence(address: string, due: number): boolean {
     const isSilent = this.answeredAt <= due && due <= performance.now();
     if (isSilent && !this.#problems.has(address)) this.noteFailure(address, SILENT);
     return isSilent;
   }
 
-  /** Records that an address has won a search. That does not show that calls succeed there. */
+  /**
+   * Records that an address has won a search, so that it no longer counts as silent. Other problems of the address
+   * stay, because a successful status request does not show that calls succeed there.
+   */
   noteStatus(address: string): void {
     if (this.#problems.get(address) === SILENT) this.#problems.delete(address);
   }

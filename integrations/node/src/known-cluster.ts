@@ -3,7 +3,10 @@ import { InvalidArgument } from "./errors.js";
 
 const IDENTITY_DIGITS = 16;
 
-/** @internal A client never changes to another identity or to a lower epoch: two clusters would grant a lock twice. */
+/**
+ * @internal The cluster that a client uses. A client never changes to another identity or to a lower epoch, because two
+ * clusters would grant the same lock twice.
+ */
 export class KnownCluster {
   constructor(
     /** Changes with each restore. It is empty until a node has reported one. */
@@ -34,12 +37,19 @@ export class KnownCluster {
     return `it belongs to another epoch of the cluster, with the id ${other.id}, not ${this.id}`;
   }
 
-  /** Returns the cluster to use after a node of another one has served. */
+  /**
+   * Returns the cluster to use after a node has reported the other one. That is the other cluster if its identity is
+   * permitted, and either the client knows no cluster yet or the other epoch is higher. Otherwise the client keeps its
+   * cluster.
+   */
   after(other: KnownCluster): KnownCluster {
     return other.id && !this.isForeign(other) && (!this.id || other.epoch > this.epoch) ? other : this;
   }
 
-  /** Returns the highest epoch that the endpoints of a new client report, and refuses two clusters. */
+  /**
+   * Returns the cluster with the highest epoch among those that the endpoints of a new client report. Throws if the
+   * endpoints belong to different clusters.
+   */
   choose(reported: [endpoint: string, cluster: KnownCluster][]): KnownCluster {
     const named = reported.filter(([, it]) => it.id);
     const permitted = named.filter(([, it]) => !this.isForeign(it));

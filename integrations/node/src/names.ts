@@ -10,7 +10,7 @@ const MAX_REFRESH_WAIT_MS = 50; // a working name server answers within this tim
 const isAddress = (host: string) => isIP(host.replace(/^\[|\]$/g, "")) > 0;
 
 interface Host {
-  /** The last ones that were found. Each keeps its position while the name has it. */
+  /** The IP addresses from the last lookup. An address keeps its position as long as the name resolves to it. */
   addresses: LookupAddress[];
   askedAt: number;
   /** It continues if its callers leave. Its result is the error, if there is one. */
@@ -25,7 +25,7 @@ export class Names {
     given.filter((it) => !isAddress(it)).forEach((it) => this.#host(it));
   }
 
-  /** For the options of a connection, which then tries each address, beginning with the one at a position. */
+  /** Returns a `lookup` function with which a connection tries each IP address, beginning at the index `slot`. */
   lookupFrom(slot: number): LookupFunction {
     return (name, options, done) =>
       void this.#find(name).then(

@@ -150,7 +150,8 @@ export class Nodes implements Transport {
     this.#names = new Names(urls.map((it) => it.hostname));
     this.#token = new AccessToken(this.settings.accessToken, this.settings.accessTokenFile);
     if (this.#token.get() && !this.settings.allowUnencryptedToken) requireEncryption(urls);
-    // Without TLS, nothing tells a member from another server at its address, which must not get the token.
+    // With an access token and without TLS, the client does not use announced addresses. It could not verify that the
+    // server at such an address is a member, and another server must not receive the token.
     this.addresses = new AddressList(urls, this.#names, (it) => it.protocol === "https:" || !this.#token.get());
     this.route = new Route(this.tls, this.#names, () => this.headers(), () => this.#warnOfOutage());
     this.failures = this.route.failures;
@@ -192,7 +193,8 @@ export class Nodes implements Transport {
         return this.#noteAnswer(route, address, this.#accept(address, sent, status, whole));
       } catch (error) {
         const due = sent.monotonic + ((body as { blockMs?: number } | null)?.blockMs ?? 0);
-        // So that short calls leave a silent node too.
+        // The caller has given up on a silent node, so search for another one. Otherwise calls that end before an
+        // attempt times out would use the silent node forever.
         if (signal?.aborted && this.failures.noteSilence(address.url.origin, due)) void search.start();
         signal?.throwIfAborted();
         if (!(error instanceof Retry || error instanceof HoldfastError)) throw error;
@@ -238,7 +240,8 @@ export class Nodes implements Transport {
     const won = await race(this.addresses, route, delayMs, async (address, signal) => {
       const sent = readClocks();
       const { status, body } = await this.#exchange(route, address, "leases/renew", data, STEPS * delayMs, signal);
-      // These refusals concern no single lock, and can come from another server at that address.
+      // Treat these refusals as a failure of this address, so that the race continues. They do not concern a particular
+      // lock, and can come from a server that is not part of the cluster.
       if (status === 401 || isFaultOfAddress(status, body)) throw new Retry(body.detail ?? `HTTP status ${status}`);
       if (body.reason === "OTHER_CLUSTER") void this.#search.start();
       return this.#accept(address, sent, status, body);

@@ -4,12 +4,15 @@ import { Retry, type Route } from "./route.js";
 
 /** @internal */
 export const STEPS = 12;
-const REPEAT_STEPS = 4; // after which an address that is silent can get the request again, on a new connection
+const REPEAT_STEPS = 4; // after this many steps, a silent address can get the request again, on a new connection
 const USUAL_DELAY_MS = 250;
 const MIN_DELAY_MS = 50;
 const LONG_TTL_MS = 60_000;
 
-/** @internal Returns the delay between two steps. It grows with slow answers, as far as the lease has time for that. */
+/**
+ * @internal Returns the delay between two steps. The delay is 250 ms, or more if nodes answer slowly or the TTL is
+ * long. It is at most an eighth of the TTL, so that the lease has time for several steps, but never less than 50 ms.
+ */
 export function raceDelay(ttlMs: number, responseMs: number): number {
   const wanted = Math.max(USUAL_DELAY_MS, 2 * responseMs, Math.min(ttlMs, LONG_TTL_MS) / 40);
   return Math.min(wanted, Math.max(ttlMs / 8, MIN_DELAY_MS));
@@ -17,10 +20,11 @@ export function raceDelay(ttlMs: number, responseMs: number): number {
 
 /**
  * @internal
- * Returns the winner, whom other calls then follow, or nothing. An error other than `Retry` ends the race.
+ * Runs a race, and returns the winning address with its answer, or nothing if no address wins. The client's other calls
+ * then use that address too. An error other than `Retry` ends the race.
  *
- * Each step begins at most one attempt, and a failure begins one at an address that has not been asked yet. That limits
- * the load while a cluster has no leader.
+ * Each step begins at most one attempt. If an attempt fails, the race also begins one at once, but only at an address
+ * that it has not asked yet. These rules limit the load while a cluster has no leader.
  */
 export async function race<T>(
   addresses: AddressList,
@@ -34,7 +38,11 @@ export async function race<T>(
   const open = new Map<AbortController, Address>();
   let step = 0;
 
-  /** Addresses that have not been asked come first. Then a load balancer, so that failing members cannot delay it. */
+  /**
+   * Returns the rank of an address; the lowest rank is asked next. Addresses that have not been asked yet come first.
+   * Next comes a load balancer that is due for a new connection, so that retries at failing members cannot delay it.
+   * The other addresses follow in the order in which they are due.
+   */
   function placeOf(address: Address): number {
     const { dueStep, connectedStep } = turnOf(address);
     const needsConnection = dueStep <= step && step - connectedStep >= REPEAT_STEPS && addresses.isShared(address);
@@ -47,7 +55,9 @@ export async function race<T>(
     const address = addresses.inOrder().reduce((a, b) => (placeOf(b) < placeOf(a) ? b : a));
     const turn = turnOf(address);
     if (turn.dueStep > latestStep) return;
-    // Only the first attempt uses an old connection, which can be dead. At a member, more would only add handshakes.
+    // If this attempt gets no answer, the race repeats it on a new connection in only two cases. The first attempt of a
+    // race uses an existing connection, which can be dead. At a load balancer, a new connection can lead to another
+    // node. In all other cases, a repetition would only add handshakes.
     const isShared = addresses.isShared(address);
     turn.dueStep = isShared || (isFirst && addresses.hasAnswers) ? step + REPEAT_STEPS : STEPS;
     if (!isFirst && (isShared || !turn.hasFailed) && step - turn.connectedStep >= REPEAT_STEPS) {

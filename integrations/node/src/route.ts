@@ -44,7 +44,10 @@ export class Route {
     return this.names.problemOf(url.hostname) ?? "timed out";
   }
 
-  /** Lets the next request use a new connection. A handshake that waits at a member keeps its place there. */
+  /**
+   * Closes the idle connections to an address, so that the next request uses a new one. A connection whose handshake is
+   * unfinished is closed only at a load balancer. At a member, a new handshake would have to wait again.
+   */
   reconnect(address: Address, isShared: boolean): void {
     const agent = this.#agents.get(address);
     Object.values(agent?.freeSockets ?? {}).forEach((sockets) => sockets?.forEach((it) => it.destroy()));
@@ -95,7 +98,8 @@ export class Route {
       const text = data ? JSON.stringify(traceparent ? { ...data, traceparent: undefined } : data) : undefined;
       const request = this.request(address, path, text, traceparent);
       if (signal) destroyOnAbort(request, signal);
-      // A blocked event loop counts as one tick however long it lasts, so the timeout measures the node.
+      // Count the timeout in ticks of a timer. A blocked event loop costs only one tick, however long it lasts, so a
+      // pause of this process is not mistaken for a slow node.
       let ticks = TICKS_PER_TIMEOUT;
       let hasProgressed = () => false;
       const timer = setInterval(() => {
@@ -109,14 +113,16 @@ export class Route {
       request.on("information", () => (hadInterimStatus = true));
       request.on("response", (response) => {
         const [status, roundTripMs, { socket }] = [response.statusCode ?? 0, performance.now() - sentAt, response];
-        // A large answer on a narrow link can take longer than an attempt. Only silence ends it.
+        // Restart the timeout whenever bytes arrive, because a large answer on a slow link can take longer than the
+        // time limit of an attempt.
         let received = socket.bytesRead;
         hasProgressed = () => {
           const before = received;
           received = socket.bytesRead;
           return received > before;
         };
-        // After an interim or foreign answer, the next one on this connection may not belong to its request.
+        // Close the connection after an interim status, or after an answer that is not from Holdfast. The next answer
+        // on that connection might belong to the wrong request.
         const fail = () => {
           socket.destroy();
           reject(new Retry(`the answer with HTTP status ${status} is incomplete or not from Holdfast`, true));
@@ -142,12 +148,15 @@ function parsed(text: string): object {
   }
 }
 
-/** @internal TLS forbids the final dot of an absolute name. */
+/** @internal Returns the TLS option for an absolute host name: the name without its final dot, which TLS forbids. */
 export function serverName(host: string): { servername?: string } {
   return host.endsWith(".") ? { servername: host.slice(0, -1) } : {};
 }
 
-/** @internal Does what the option `signal` of a request does, which adds a dozen listeners to each request. */
+/**
+ * @internal Destroys a request when the signal fires. This replaces the request's option `signal`, because that option
+ * adds a dozen listeners to each request.
+ */
 export function destroyOnAbort(request: http.ClientRequest, signal: AbortSignal): void {
   const destroy = () => request.destroy(new Error("aborted"));
   if (signal.aborted) destroy();

@@ -17,7 +17,10 @@ type Reported = Status & { sentAt: number };
 
 const rank = (it: Status) => (!it.serving ? 0 : it.leaderId === it.nodeId ? 2 : 1);
 
-/** @internal Also keeps what the nodes have reported. A search continues if its callers leave. */
+/**
+ * @internal Searches for a working node, and keeps what the nodes have reported. A search continues even if its callers
+ * stop waiting.
+ */
 export class NodeSearch {
   /** Whether the first contact has decided which cluster the client uses. */
   hasMet = false;
@@ -26,7 +29,10 @@ export class NodeSearch {
   #cluster: KnownCluster;
   #leaseTime?: { value: string; seenAt: number };
   #refreshed: { at: number; address?: Address; leader?: string } = { at: -Infinity };
-  /** The times of the last two races. The shorter one counts, so that one election does not slow the next race. */
+  /**
+   * The response times of the last two races. The delay of the next race depends on the shorter one, so that one slow
+   * response during an election does not slow down that race.
+   */
   #responsesMs = [0, 0];
 
   constructor(
@@ -42,7 +48,7 @@ export class NodeSearch {
     return this.#cluster;
   }
 
-  /** The leases of the previous id are lost. */
+  /** Switches to a cluster. If the id changes, all leases from the previous cluster are lost. */
   changeCluster(cluster: KnownCluster): void {
     if (cluster.id !== this.#cluster.id) this.forgetLeaseTime();
     this.#cluster = cluster;
@@ -69,13 +75,17 @@ export class NodeSearch {
     this.#responsesMs = [this.#responsesMs[1]!, ms];
   }
 
-  /** Starts a search, unless one runs. Only the first contact can fail; later, a call gets that error itself. */
+  /**
+   * Starts a search, unless one is running. The promise is rejected only during the first contact. Later searches
+   * return false instead, and a call gets the error from its own request.
+   */
   start(): Promise<boolean> {
     if (!this.running) {
       this.running = this.#find()
         .catch((error: unknown) => (this.hasMet ? false : Promise.reject(error as Error)))
         .finally(() => (this.running = undefined));
-      this.running.catch(() => {}); // its callers can have left
+      // Prevent an unhandled rejection if all callers have stopped waiting.
+      this.running.catch(() => {});
     }
     return this.running;
   }
@@ -104,7 +114,11 @@ export class NodeSearch {
     return { ...(await this.ask(route, address, ms, signal)), sentAt };
   }
 
-  /** The first contact can be any node. Later, only a node of the cluster or its successor wins, if it serves. */
+  /**
+   * Throws `Retry` unless a node can win the search. At the first contact, any node can win, except that it must report
+   * a cluster id if the user has set an identity. Later, the node must be serving, and must belong to the client's
+   * cluster or to one that was restored from it.
+   */
   #requireValid(status: Status, isFirstContact: boolean): void {
     const reported = KnownCluster.of(status);
     const objection = !isFirstContact && this.#cluster.after(reported).objection(reported);
@@ -130,7 +144,7 @@ export class NodeSearch {
     await Promise.allSettled([...others].map(async (it) => answers.set(it, await this.#status(this.route, it, ms))));
     const answered = configured.filter((it) => answers.has(it));
     this.changeCluster(this.#cluster.choose(answered.map((it) => [it.url.origin, KnownCluster.of(answers.get(it)!)])));
-    // The best node is the last one.
+    // Each node moves to the front in turn, so the best one must come last: the leader, or else a node that is serving.
     for (const [address, it] of [...answers].sort(([, a], [, b]) => rank(a) - rank(b))) {
       if ((it.clusterId ?? "") === this.#cluster.id && this.#learn(address, it)) addresses.moveToFront(address);
     }
@@ -138,20 +152,27 @@ export class NodeSearch {
     this.hasMet = Boolean(this.#cluster.id) || answers.values().some((it) => it.serving);
   }
 
-  /** Returns false, and learns nothing, if the node belongs to another cluster or epoch. */
+  /**
+   * Records the members and the lease time from the status of a node. Returns false, and records nothing, if the node
+   * belongs to another cluster or epoch.
+   */
   #learn(address: Address, status: Reported): boolean {
     const reported = KnownCluster.of(status);
     if (this.#cluster.objection(reported)) return false;
     this.addresses.learn(address, status);
     this.#refreshed.at = performance.now();
     if (status.serving) {
-      this.changeCluster(this.#cluster.after(reported)); // only a status has the epoch, and none of 0.8.0
+      // The client learns the epoch here, because only a status contains it. Nodes of version 0.8.0 do not report it.
+      this.changeCluster(this.#cluster.after(reported));
       this.noteLeaseTime(status.leaseTime, status.sentAt);
     }
     return true;
   }
 
-  /** Asks a node that has just answered for the members, if they are old or the leader may be elsewhere. */
+  /**
+   * Refreshes the list of members in the background, from a node that has just answered. It does so if the list is old,
+   * or sooner if the leader or the address in use has changed.
+   */
   refresh(route: Route, address: Address, leader?: string): void {
     const last = this.#refreshed;
     const isSame = last.address === this.addresses.first && last.leader === leader;
@@ -160,12 +181,13 @@ export class NodeSearch {
     this.#followLeader(route, address).catch(() => {}); // the next call or refresh finds out about a failure
   }
 
-  /** Calls move to the leader as soon as it has answered. */
+  /** Asks a node who the leader is, and moves the calls there as soon as the leader has answered a status request. */
   async #followLeader(route: Route, address: Address): Promise<void> {
     const status = await this.#status(route, address, MAX_STATUS_MS);
     const leader = this.#learn(address, status) && this.addresses.addressOf(status.leaderId);
     if (!leader || leader === this.addresses.first || route.isClosed) return;
-    // An address behind a firewall must not keep the program from ending for long.
+    // Use a short time limit. If a firewall blocks the leader's address, the open request keeps the program from
+    // exiting until it times out.
     const ofLeader = await this.#status(route, leader, 4 * this.delay(TTL_MS));
     if (!this.#learn(leader, ofLeader) || rank(ofLeader) < 2) return;
     this.addresses.moveToFront(leader);

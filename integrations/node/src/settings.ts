@@ -35,11 +35,13 @@ const variable = (name: string) => process.env[`HOLDFAST_${name}`]?.trim() ?? ""
 export function parseEndpoints(given: readonly string[], hasTls: boolean): URL[] {
   const ofHttp = given.join(",") || variable("HTTP_ENDPOINTS");
   if (!ofHttp && process.env.HOLDFAST_ENDPOINTS !== undefined && !variable("ENDPOINTS")) {
-    // A script has probably failed to set it. The cluster on this machine would be the wrong one.
+    // Refuse an empty variable instead of using the default. A script has probably failed to set it, and the default
+    // cluster on this machine would be the wrong one.
     throw new InvalidArgument("HOLDFAST_ENDPOINTS is empty: name nodes as HOST:PORT,HOST:PORT, or leave it out");
   }
   const text = ofHttp || variable("ENDPOINTS") || "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403";
-  // Before any endpoint is shown, because a comma in a password would divide it.
+  // Check the whole text before splitting it. A comma in a password would split the password, and a later error message
+  // could show a part of it.
   if (/[@?]/.test(text)) {
     throw new InvalidArgument(
       "an endpoint has a user, a password or a query, and is not shown; each must be like http://lock-1:7431." +

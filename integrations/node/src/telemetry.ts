@@ -70,7 +70,10 @@ type Instruments = ReturnType<typeof instrumentsOf>;
 let given: OpenTelemetryApi | undefined;
 let made: Instruments | undefined;
 
-/** They are made at their first use, because the API does not pass metrics on to an SDK that starts later. */
+/**
+ * Returns the instruments, which are created at their first use. Instruments that are created before the SDK has
+ * started would never pass their metrics on to it.
+ */
 const instruments = () => given && (made ??= instrumentsOf(given));
 
 /**
@@ -85,7 +88,7 @@ export function enableOpenTelemetry(api: OpenTelemetryApi): void {
   [given, made] = [api, undefined];
 }
 
-/** A number would round a large token. */
+/** Returns a token as a number, or as a string if it is so large that a number would round it. */
 const tokenValue = (token: string | bigint) => (Number.isSafeInteger(Number(token)) ? Number(token) : String(token));
 
 const secondsSince = (start: number) => (performance.now() - start) / 1000;

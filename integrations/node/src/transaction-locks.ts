@@ -37,7 +37,7 @@ function hooksOf(handle: unknown): Hooks {
   return {
     transaction: knex,
     onEnd: (callback) => (knex.isCompleted() ? callback() : void knex.executionPromise.then(callback, callback)),
-    // knex has no hook before the commit, so a loss rolls back at once.
+    // knex has no hook before the commit, so roll the transaction back as soon as the lock is lost.
     preventCommitAfterLoss: (use) =>
       use.ended.addEventListener("abort", () => {
         if (use.lease.causeOfLoss && !knex.isCompleted()) knex.rollback(use.error).then(undefined, () => {});

@@ -58,7 +58,8 @@ export class Fence {
       const remedy = `create it with the SQL of \`holdfast guard ${command}\``;
       throw Object.assign(new UsageError(`the database has no table for fencing tokens; ${remedy}`), { cause: error });
     }
-    this.check(sorted.join(", ")); // the statement can have waited for an earlier holder
+    // Check the lock again, because the statement can have waited for an earlier holder.
+    this.check(sorted.join(", "));
   }
 
   async #callFunction(transaction: Adapter, resources: string[], once: boolean): Promise<void> {
@@ -69,7 +70,11 @@ export class Fence {
     }
   }
 
-  /** The query comes last, because it begins the snapshot. That must not happen before all rows are locked. */
+  /**
+   * Writes the token to the rows of the resources, and then reads their newest token. The query must come after the
+   * write, because the first query begins the snapshot of the transaction. A snapshot from before all rows are locked
+   * could miss the commit of the previous holder.
+   */
   async #writeTable(transaction: Adapter, resources: string[], isMysql: boolean): Promise<void> {
     const rows = resources.map(() => `(?, ${this.token})`).join(", ");
     const keepNewest = isMysql

@@ -55,7 +55,8 @@ export function adapt(given: unknown, known?: Dialect): Adapter {
     async begin<T>(work: (transaction: Adapter) => Promise<T>) {
       if (!library.begin) refuse(given);
       const own = "beginTransaction" in handle && !handle.query ? undefined : await dialect();
-      // After `trx.rollback()`, knex reports a success at once, and drops the error of the work.
+      // Keep the promise of the work, and return that. After `trx.rollback()`, knex reports a success at once, and
+      // drops the error of the work.
       let result: Promise<T> | undefined;
       await library.begin((inner) => (result = work(adapt(inner, own))));
       return result ?? refuse(given);
@@ -72,7 +73,10 @@ function refuse(given: unknown): never {
   );
 }
 
-/** The query begins no snapshot in MySQL, and its failure does not end a transaction of SQLite. */
+/**
+ * Finds out which database a handle leads to. The query is safe inside a transaction: it begins no snapshot in MySQL,
+ * and its failure does not end a transaction of SQLite.
+ */
 async function askDialect(query: (sql: string) => Promise<{ rows: Row[] }>): Promise<Dialect> {
   try {
     const [row] = (await query("SELECT version() AS version")).rows;
@@ -93,7 +97,10 @@ export function describes(error: unknown, pattern: RegExp, depth = 0): boolean {
   );
 }
 
-/** A driver gives rows, a count, an object with either, or a pair that begins with one of those. */
+/**
+ * Converts the result of any driver to rows and a count. A driver returns rows, a count, an object with either, or a
+ * pair that begins with one of those.
+ */
 function resultOf(result: Any): { rows: Row[]; rowCount: number } {
   const isPair = Array.isArray(result) && (Array.isArray(result[0]) || result[0]?.affectedRows !== undefined);
   const it = isPair ? result[0] : result;
@@ -109,7 +116,10 @@ function numbered(sql: string, dialect: Dialect): string {
   return dialect === "postgresql" ? sql.replaceAll("?", () => `$${++count}`) : sql;
 }
 
-/** For a library whose statements take parameters only through a function that this package would have to import. */
+/**
+ * Writes the values into the SQL text as literals. Drizzle and Prisma 8 need that, because this package cannot pass
+ * parameters to them without importing the library.
+ */
 function inlined(sql: string, values: unknown[], dialect: Dialect): string {
   let next = 0;
   return sql.replaceAll("?", () => {
@@ -118,7 +128,8 @@ function inlined(sql: string, values: unknown[], dialect: Dialect): string {
     if (it === null || typeof it === "boolean" || typeof it === "bigint" || Number.isFinite(it)) return `(${it})`;
     const date = it instanceof Date && it.toISOString();
     const text = date && dialect === "mysql" ? date.replace("T", " ").slice(0, -1) : date || String(it);
-    // In hexadecimal digits, no character can end the literal, whatever the settings of the connection are.
+    // Write the value in hexadecimal digits, so that no character can end the literal, whatever the settings of the
+    // connection are.
     const hex = (it instanceof Uint8Array ? Buffer.from(it) : Buffer.from(text)).toString("hex");
     if (it instanceof Uint8Array) return dialect === "postgresql" ? `decode('${hex}', 'hex')` : `x'${hex}'`;
     if (dialect === "postgresql") return `E'${hex.replace(/../g, "\\x$&")}'`;
@@ -151,7 +162,8 @@ function ofOrm(it: Any): Library | undefined {
       send: (sql, values, dialect) =>
         it[it.execute ? "execute" : hasRows(sql) ? "all" : "run"](inlined(sql, values, dialect)),
       isInTransaction: () => "rollback" in it || driver?.isInTransaction(),
-      // The drivers for SQLite that are synchronous would commit before an asynchronous work has run.
+      // With SQLite, begin the transaction through the driver. With a synchronous driver, Drizzle's own transaction
+      // would commit before asynchronous work has run.
       begin: driver?.dialect === "sqlite" ? (work) => driver.begin!(() => work(it)) : begin,
     };
   }
@@ -224,12 +236,16 @@ function ofDriver(it: Any): Library | undefined {
       isMysql
         ? (await it.query("DO 0"))[0].serverStatus & MYSQL_IN_TRANSACTION
         : (await it.query("SELECT 1 WHERE transaction_timestamp() <> statement_timestamp()")).rowCount,
-    // Any other object can send each statement to another connection.
+    // Begin transactions only on a connection of mysql2 or pg. Any other object might send each statement to a
+    // different connection.
     begin: isMysql || it.escapeIdentifier ? (work) => inTransaction(it, work) : undefined,
   };
 }
 
-/** `node:sqlite` refuses a row with a large token, unless it reads all integers as bigint. */
+/**
+ * Runs a statement in SQLite. It reads all integers as bigint, because `node:sqlite` would otherwise refuse a row with
+ * a large token, and then converts the safe integers back to numbers.
+ */
 function sendToSqlite(statement: Any, hasRows: boolean, values: unknown[]): unknown {
   if (!hasRows) return statement.run(...values);
   statement.setReadBigInts?.(true);

@@ -48,7 +48,10 @@ function ofTypeOrm(entity: Any, driver: Any): Model {
   };
 }
 
-/** Only a statement shows the names in the database, because they depend on the option `casing`. */
+/**
+ * Returns the model of a Drizzle table. The names of the table and its columns are taken from a generated SELECT,
+ * because they depend on the option `casing`, and only a statement shows the result.
+ */
 function ofDrizzle(table: Any, drizzle: Any): Model {
   const keys = Object.keys(table).filter((it) => isDrizzleColumn(table[it]));
   const quoted: string[] = drizzle.select().from(table).toSQL().sql.match(/"[^"]+"|`[^`]+`/g);

@@ -36,7 +36,9 @@ interface Scope {
   hasEnded?: boolean;
 }
 
-const MAX_TRIES = 20; // each conflict means that another transaction has committed, so few tries are enough
+// The maximum number of attempts to begin a transaction. Each conflict means that another transaction has committed, so
+// few attempts are enough.
+const MAX_TRIES = 20;
 const CONFLICT = /^(40001|40P01|1213|1020|P2034)$/;
 
 const scopes = new AsyncLocalStorage<Scope>();
@@ -55,7 +57,8 @@ export async function lockedTransaction<T>(
   while (outer?.hasEnded) outer = outer.outer;
   if (outer) return join(outer, names, database, work);
   const adapter = adapt(database);
-  // A busy connection is in the transaction of another call, for which this one will wait.
+  // Refuse a handle that is in a transaction, unless another call is using its connection. In that case, the
+  // transaction belongs to that call, and this call waits for it.
   if (!(adapter.connection && queues.has(adapter.connection)) && (await adapter.isInTransaction())) throw inOpen();
   return withLock((held) =>
     onConnection(adapter, async () => {
@@ -65,7 +68,10 @@ export async function lockedTransaction<T>(
   );
 }
 
-/** Nested calls take turns, because each expects to have the lock for itself. */
+/**
+ * Runs a nested call in the outer transaction. Nested calls run one at a time, because each expects to have the lock
+ * for itself.
+ */
 function join<T>(outer: Scope, names: readonly string[], database: unknown, work: Work<T>): Promise<T> {
   const own = outer.resources.join(", ");
   if (!names.every((it) => outer.resources.includes(it))) {
@@ -76,7 +82,9 @@ function join<T>(outer: Scope, names: readonly string[], database: unknown, work
     throw new UsageError(`cannot join the transaction of ${own} with another database; call this after its work`);
   }
   return inTurn(outer, () => {
-    requireSuccess(outer); // after a deadlock, MariaDB has rolled back, and each statement would commit itself
+    // Refuse the nested call if the transaction has failed. After a deadlock, MariaDB has already rolled back, so each
+    // further statement would be committed on its own, without the guard.
+    requireSuccess(outer);
     return runScope({ ...outer, outer, hasEnded: false }, work);
   });
 }
@@ -89,7 +97,7 @@ function requireSuccess({ failures }: Scope): void {
 
 async function runScope<T>(scope: Scope, work: Work<T>): Promise<T> {
   try {
-    // A query of knex or Prisma runs only when it is awaited.
+    // Await the result inside the scope, because a query of knex or Prisma runs only when it is awaited.
     return checkResult(await scopes.run(scope, async () => await work(scope.transaction.handle as never)));
   } catch (error) {
     scope.failures.push(error);
@@ -108,7 +116,10 @@ function inTurn<T>(key: object, work: () => Promise<T>): Promise<T> {
   return result;
 }
 
-/** Blocks on one connection can nest. If they overlapped otherwise, the end of one would commit or undo the other. */
+/**
+ * Runs work when it has the connection for itself. Work can be nested in other work on the same connection, but must
+ * not overlap with it in any other way, because the end of one would commit or roll back the other.
+ */
 function onConnection<T>({ connection }: Adapter, work: () => Promise<T>): Promise<T> {
   if (!connection) return work();
   const around = (connectionsInUse.getStore() ?? []).filter((it) => !it.hasEnded);
@@ -118,7 +129,10 @@ function onConnection<T>({ connection }: Adapter, work: () => Promise<T>): Promi
   );
 }
 
-/** Repeats the start after a conflict. That is safe, because no code of the program has run yet. */
+/**
+ * Runs work in a new transaction. If the start fails with a serialization failure or a deadlock, it retries with a new
+ * transaction. That is safe, because no code of the program has run yet.
+ */
 async function inNewTransaction<T>(
   database: unknown,
   adapter: Adapter,
@@ -146,7 +160,10 @@ async function inNewTransaction<T>(
   }
 }
 
-/** After an error that the work has caught, a commit could report success although the database has rolled back. */
+/**
+ * Checks that the transaction can still commit. Releasing the savepoint fails if the transaction has failed or ended.
+ * Without this check, a commit after an ignored error could report success although the database has rolled back.
+ */
 async function release(transaction: Adapter, savepoint: string): Promise<void> {
   await transaction.execute(`RELEASE SAVEPOINT ${savepoint}`).catch((cause: unknown) => {
     const message =

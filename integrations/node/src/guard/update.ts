@@ -137,14 +137,16 @@ class RowGuard {
 
   async write(): Promise<void> {
     const { token } = this.fence;
-    // In MySQL, a subquery of the update would take a shared lock first, and two writers would deadlock.
+    // In MySQL, check the row with a separate locking query first. A subquery in the update would take a shared lock
+    // before the exclusive one, and two writers would deadlock.
     let before = this.#isMysql ? tokenOf(await this.#readAccepted()) : 0n;
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       const { rowCount } = await this.#sendUpdate();
       if (rowCount > 1) throw this.#severalRows(`${rowCount} were written`, true);
       if (rowCount === 1) return this.#checkColumn();
       const newest = tokenOf(await this.#readAccepted());
-      if (this.#isMysql && before === token && newest === token) return; // it may not count an unchanged row
+      // MySQL may not count a row that already has the new values.
+      if (this.#isMysql && before === token && newest === token) return;
       before = newest;
     }
     const cause = "the row has changed during each try, or a trigger or a policy skips the update";
@@ -201,7 +203,10 @@ class RowGuard {
     throw new UsageError(`the row was written, but ${problem}; change the type of the column to BIGINT`, "", true);
   }
 
-  /** In MySQL, a plain read would see an old snapshot, or begin one for the later reads of the program. */
+  /**
+   * Reads the matching rows, at most two. In MySQL, the query uses FOR UPDATE. A plain read would see an old snapshot
+   * of the transaction, or would begin a snapshot that makes the later reads of the application out of date.
+   */
   async #read(conditions: Condition[], columns = ""): Promise<Row[]> {
     const values: unknown[] = [];
     // The name has no underscore, because a library can change the names of a result to camel case.
@@ -224,8 +229,11 @@ class RowGuard {
   #bind(values: unknown[], key: string, given: unknown): string {
     const column = this.model.column(key);
     const value = given !== null && this.model.toDatabase ? this.model.toDatabase(key, given) : given;
-    if (typeof value === "bigint") return `(${value})`; // as a text, MySQL would convert it to a floating-point number
-    // A driver would guess whether an array is JSON, or expand it into several values. PostgreSQL knows the type.
+    // Write a bigint into the SQL text. As a parameter it would be sent as text, which MySQL would convert to a
+    // floating-point number.
+    if (typeof value === "bigint") return `(${value})`;
+    // Send arrays and objects as JSON, because a driver would guess whether an array is JSON, or expand it into several
+    // values. PostgreSQL then converts the JSON to the type of the column.
     const isJson = Object(value) === value && !(value instanceof Date) && !ArrayBuffer.isView(value);
     if (!isJson || (this.dialect === "postgresql" && hasMethod(value, "toPostgres"))) {
       values.push(value);
@@ -246,7 +254,8 @@ class RowGuard {
 
   #quote(name: string): string {
     if (name.includes("?")) throw new InvalidArgument(`the name ${name} has a "?", which is a placeholder; rename it`);
-    const mark = this.dialect === "postgresql" ? '"' : "`"; // SQLite takes an unknown "name" for a string
+    // Use backticks in SQLite too, because SQLite treats an unknown name in double quotes as a string.
+    const mark = this.dialect === "postgresql" ? '"' : "`";
     return mark + name.replaceAll(mark, mark + mark) + mark;
   }
 }
@@ -255,7 +264,10 @@ function hasMethod(value: unknown, name: string): boolean {
   return typeof Object(value)[name] === "function";
 }
 
-/** TypeORM takes a function for SQL. The methods are those of the expressions of Drizzle, knex and Kysely. */
+/**
+ * Tells whether a value is an SQL expression of a library. In TypeORM, that is a function. The expressions of Drizzle,
+ * knex and Kysely are recognized by their methods.
+ */
 function isExpression(value: unknown): boolean {
   return typeof value === "function" || ["getSQL", "toQuery", "toOperationNode"].some((it) => hasMethod(value, it));
 }

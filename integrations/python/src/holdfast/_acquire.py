@@ -228,7 +228,10 @@ class Acquire:
                 raise
 
     def report_grant(self, hold: Hold) -> None:
-        """Ends the span. That can be interrupted, so the caller must still be able to cancel the grant."""
+        """Ends the span of the wait with the grant.
+
+        This method can be interrupted, so call it only while the grant can still be cancelled.
+        """
         if self._wait:
             self._wait.granted(hold.lease.token)
             self._wait = None

@@ -12,7 +12,7 @@ from ._names import Names
 class Address(NamedTuple):
     url: SplitResult
     slot: int = 0
-    """A host name with several IP addresses has an address for each."""
+    """The index among the IP addresses of the host name. A name with several has one `Address` for each."""
 
     def __str__(self) -> str:
         return self.url.geturl()
@@ -66,12 +66,14 @@ class AddressList:
         return next(iter(answered + [it for it in known if it.url == self._announced.get(node_id)]), None)
 
     def learn(self, address: Address, status: dict[str, Any]) -> None:
-        """Learns which node is at an address, and the members."""
+        """Records which node has answered at an address, and updates the addresses of the members from its status."""
         self._ids[address] = status.get("nodeId", "")
-        # A node that knows no leader may have been removed from the cluster. So its list only adds members.
+        # If the node knows no leader, its list of members can only add addresses, not remove any. Such a node may have
+        # been removed from the cluster, so its list can be out of date.
         kept = {} if status.get("leaderId") else self._announced
         members = {it["nodeId"] for it in status.get("members", [])}
-        known = {it: url for it, url in self._announced.items() if it in members}  # some ports can be unknown there
+        # Keep the known URL of each member, because this node may not know the HTTP ports of all members.
+        known = {it: url for it, url in self._announced.items() if it in members}
         self._announced = {**kept, **known, **announced_in(address, status)}
         for url in filter(self.may_use, self._announced.values()):
             self._names.prepare(url.hostname or "")
@@ -79,7 +81,11 @@ class AddressList:
 
 
 def announced_in(address: Address, status: dict[str, Any]) -> dict[str, SplitResult]:
-    """Returns the HTTP port of each member. A client that uses a proxy at another port or path stays there."""
+    """Returns the HTTP URL of each member.
+
+    The result is empty if the client has reached the node through a proxy with another port or a path. Such a client
+    keeps using only its configured endpoints.
+    """
     url, members = address.url, [it for it in status.get("members", []) if it.get("httpPort")]
     if url.path or not any(it["nodeId"] == status.get("nodeId") and it["httpPort"] == url.port for it in members):
         return {}

@@ -15,7 +15,8 @@ from ._threads import Signal
 from ._timing import now
 from ._workers import as_task, current_worker
 
-LONG_WAIT = 10  # seconds; a block waits at least this long for each other one
+# A block waits at least this many seconds for each other block that has its lock, even if its own limit is shorter.
+LONG_WAIT = 10
 
 _enclosing: ContextVar[tuple[Block, ...]] = ContextVar("holdfast_blocks", default=())
 _running: weakref.WeakKeyDictionary[Lease, weakref.WeakSet[Block]] = weakref.WeakKeyDictionary()

@@ -105,7 +105,8 @@ class Connection(http.client.HTTPConnection):
         with http.client.HTTPResponse(cast(socket.socket, _Received(received, sock))) as response:
             response.begin()
             text = response.read()
-        # After an interim status, the final answer could be taken for that of the next request.
+        # Close the connection after an interim status (1xx). Otherwise the final answer could be mistaken for the
+        # answer to the next request.
         if response.will_close or received[9:10] in (b"", b"1"):
             self.close()
         return response.status, text if "json" in response.getheader("Content-Type", "") else None

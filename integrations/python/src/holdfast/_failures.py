@@ -28,14 +28,20 @@ class Failures:
         self._problems[address] = problem
 
     def note_silence(self, address: str, due: float) -> bool:
-        """Records that a caller has left. Tells whether its answer was due, and no other one has arrived since."""
+        """Records that a caller has stopped waiting for a node, and tells whether that node is silent.
+
+        A node is silent if the response was already due and the client has received no response since that time.
+        """
         is_silent = self.answered_at <= due <= now()
         if is_silent and address not in self._problems:
             self.note_failure(address, _SILENT)
         return is_silent
 
     def note_status(self, address: str) -> None:
-        """Records that an address has won a search. That does not show that calls succeed there."""
+        """Records that an address has won a search, so that it no longer counts as silent.
+
+        Other problems of the address stay, because a successful status request does not show that calls succeed there.
+        """
         if self._problems.get(address) == _SILENT:
             self._problems.pop(address, None)
 

@@ -16,7 +16,7 @@ CLOSED = "the client was closed"
 
 
 class Hold(Use):
-    """What stands behind one `Held`."""
+    """The internal state of one `Held`: its use of a lease, and the names of its locks."""
 
     def __init__(self, lease: Lease, limits: Limits, names: list[str]) -> None:
         super().__init__(lease, limits)

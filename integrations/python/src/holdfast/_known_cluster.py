@@ -20,7 +20,11 @@ def checked_identity(identity: str) -> str:
 
 
 class KnownCluster(NamedTuple):
-    """A client never changes to another identity or to a lower epoch: two clusters would grant the same lock twice."""
+    """The cluster that a client uses.
+
+    A client never changes to another identity or to a lower epoch, because two clusters would grant the same lock
+    twice.
+    """
 
     id: str
     """Changes with each restore. It is empty until a node has reported one."""
@@ -49,12 +53,19 @@ class KnownCluster(NamedTuple):
         return ""
 
     def after(self, other: KnownCluster) -> KnownCluster:
-        """Returns the cluster to use after a node of another one has served."""
+        """Returns the cluster to use after a node has reported the other one.
+
+        That is the other cluster if its identity is permitted, and either the client knows no cluster yet or the other
+        epoch is higher. Otherwise the client keeps its cluster.
+        """
         is_newer = other.id and not self.is_foreign(other) and (not self.id or other.epoch > self.epoch)
         return other if is_newer else self
 
     def choose(self, reported: list[tuple[str, KnownCluster]]) -> KnownCluster:
-        """Returns the highest epoch that the endpoints of a new client report, and refuses two clusters."""
+        """Returns the cluster with the highest epoch among those that the endpoints of a new client report.
+
+        Raises `InvalidArgument` if the endpoints belong to different clusters.
+        """
         named = [it for it in reported if it[1].id]
         permitted = [it for it in named if not self.is_foreign(it[1])]
         if named and not permitted:

@@ -46,7 +46,7 @@ class _Host:
     def __init__(self, name: str) -> None:
         self.name = name
         self.addresses: list[str] = []
-        """The last ones that were found. Each keeps its position while the name has it."""
+        """The IP addresses from the last lookup. An address keeps its position as long as the name resolves to it."""
         self._lookup: _Lookup | None = None
         self._is_address = False
         with suppress(ValueError):
@@ -81,7 +81,7 @@ class Names:
         self._hosts = {name: _Host(name) for name in given}
 
     def connect(self, name: str, port: int, timeout: float, slot: int = 0) -> socket.socket:
-        """Tries each address of a name, beginning with the one at a position."""
+        """Connects to a host by trying each of its IP addresses, beginning with the one at the index `slot`."""
         end, host = now() + timeout, self._hosts.setdefault(name, _Host(name))
         if not host.addresses:  # if the name server is slow, the first call waits only once for all names
             for other in list(self._hosts.values()):
@@ -106,7 +106,7 @@ class Names:
             host.refresh()
 
     def problem_of(self, name: str) -> str:
-        """Says so if connections to a host still wait for its first address."""
+        """Returns a message if connections still wait for the first lookup of a name, and otherwise an empty text."""
         host = self._hosts.get(name)
         return _no_answer_yet(name) if host and host.is_awaited() else ""
 

@@ -139,13 +139,17 @@ class Nodes:
         return self.cluster.id
 
     def change_cluster(self, cluster: KnownCluster) -> None:
-        """The leases of the previous id are lost."""
+        """Switches to a cluster. If the id changes, all leases from the previous cluster are lost."""
         if cluster.id != self.cluster.id:
             self._lease_time = "0", -math.inf
         self.cluster = cluster
 
     def may_use(self, announced: SplitResult) -> bool:
-        """Without TLS, nothing tells a member from another server at its address, which must not get the token."""
+        """Tells whether the client may send requests to an address that a member announces.
+
+        With an access token and without TLS, the client does not use announced addresses. It could not verify that the
+        server at such an address is a member, and another server must not receive the token.
+        """
         return announced.scheme == "https" or not self._token.get()
 
     def call(
@@ -188,7 +192,9 @@ class Nodes:
                 self.search.start(route)
             except BaseException:  # such as the exception of a signal handler, or gevent.Timeout
                 if route.failures.note_silence(str(address), sent + (body or {}).get("blockMs", 0) / 1000):
-                    self.search.start(route)  # so that short calls leave a silent node too
+                    # The caller has given up on a silent node, so search for another one. Otherwise calls that end
+                    # before an attempt times out would use the silent node forever.
+                    self.search.start(route)
                 raise
             else:
                 self._note_answer(route, address, answer)
@@ -223,7 +229,10 @@ class Nodes:
                 return False
 
     def _note_silence(self, route: Route, since: float) -> None:
-        """Records why a caller leaves a search in which no address may have failed yet."""
+        """Records a problem for the first address when a caller stops waiting for a search.
+
+        No attempt may have failed by then, and the caller's error would otherwise name no cause.
+        """
         first = self.addresses.first
         of_name = self._names.problem_of(first.url.hostname or "")
         if of_name:
@@ -236,7 +245,8 @@ class Nodes:
 
         def attempt(address: Address, at: float, exchange: Callable[[], tuple[int, Json]]) -> Answer:
             status, answer = exchange()
-            # These refusals concern no single lock, and can come from another server at that address.
+            # Treat these refusals as a failure of this address, so that the race continues. They do not concern a
+            # particular lock, and can come from a server that is not part of the cluster.
             if status == 401 or _is_fault_of_address(status, answer):
                 raise Retry(answer.get("detail", f"HTTP status {status}"))
             if answer.get("reason") == "OTHER_CLUSTER":
@@ -329,7 +339,8 @@ class Nodes:
             if not self._await_address(route, end, is_over):
                 raise _no_node_answers(route, "", False)
         if not self.recent_lease_time():
-            # With the time of a node that has not caught up, the leader would refuse the request as too old.
+            # The search has found no recent lease time, so ask the leader. A node that has not caught up would report
+            # an old time, and the leader would refuse a request with that time.
             self.call(route, "members", None, end - now(), timing.attempt_time(timeout), is_over)
         return self._lease_time[0]
 
@@ -378,7 +389,8 @@ class Nodes:
         """Sends a request once. With `patience`, it raises `_Slow` if the response has not begun by then."""
         route.check_process()
         headers = _header_lines(self._token.get(), self.cluster_id, os.getpid())
-        if body and "traceparent" in body:  # as a header, because a node of 0.8.0 refuses an unknown field
+        # Send the span as a header, because a node of version 0.8.0 refuses an unknown field in the body.
+        if body and "traceparent" in body:
             body = dict(body)
             headers += f"traceparent: {body.pop('traceparent')}\r\n"
         data = None if body is None else json.dumps(body).encode()

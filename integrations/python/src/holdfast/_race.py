@@ -16,12 +16,16 @@ from ._timing import now
 _T = TypeVar("_T")
 
 STEPS = 12
-_REPEAT_STEPS = 4  # after which an address that is silent can get the request again, on a new connection
+_REPEAT_STEPS = 4  # after this many steps, a silent address can get the request again, on a new connection
 _USUAL_DELAY, _MIN_DELAY, _LONG_TTL = 0.25, 0.05, 60
 
 
 def race_delay(ttl: float, response_time: float) -> float:
-    """Returns the delay between two steps. It grows with slow answers, as far as the lease has time for that."""
+    """Returns the delay between two steps.
+
+    The delay is 250 ms, or more if nodes answer slowly or the TTL is long. It is at most an eighth of the TTL, so that
+    the lease has time for several steps, but never less than 50 ms.
+    """
     return min(max(_USUAL_DELAY, 2 * response_time, min(ttl, _LONG_TTL) / 40), max(ttl / 8, _MIN_DELAY))
 
 
@@ -34,15 +38,17 @@ class Retry(Exception):
 
 
 class _Turn:
-    """When an address is asked next."""
+    """The state of one address in a race, which decides when the address is asked next."""
 
     due_step, connected_step, has_failed = -1, -_REPEAT_STEPS, False
 
 
 class Race(Generic[_T]):
-    """Each step begins at most one attempt, and a failure begins one at an address that has not been asked yet.
+    """Sends one request to more and more addresses, in steps with a delay between them.
 
-    That limits the load while a cluster has no leader. Each attempt has its own thread, and ends by its own timeout.
+    Each step begins at most one attempt. If an attempt fails, the race also begins one at once, but only at an address
+    that it has not asked yet. These rules limit the load while a cluster has no leader. Each attempt has its own
+    thread, and ends by its own timeout.
     """
 
     def __init__(
@@ -61,7 +67,10 @@ class Race(Generic[_T]):
         self._step = 0
 
     def run(self, is_over: Callable[[], bool], begun: Begun[_T] | None = None) -> tuple[Address, _T] | None:
-        """Returns the winner, whom other calls then follow, or None. An error other than `Retry` ends the race."""
+        """Returns the winning address with its answer, or None if no address wins.
+
+        The client's other calls then use that address too. An error other than `Retry` ends the race.
+        """
         if begun:
             self._begin(begun.address, begun.finish)
         else:
@@ -91,7 +100,12 @@ class Race(Generic[_T]):
         return None
 
     def _place_of(self, address: Address) -> int:
-        """Addresses that have not been asked come first. Then a load balancer, so failing members cannot delay it."""
+        """Returns the rank of an address; the lowest rank is asked next.
+
+        Addresses that have not been asked yet come first. Next comes a load balancer that is due for a new connection,
+        so that retries at failing members cannot delay it. The other addresses follow in the order in which they are
+        due.
+        """
         turn = self._turns[address]
         is_due = turn.due_step <= self._step and self._step - turn.connected_step >= _REPEAT_STEPS
         needs_connection = is_due and self._addresses.is_shared(address)
@@ -104,7 +118,9 @@ class Race(Generic[_T]):
         turn = self._turns[address]
         if turn.due_step > latest_step or self._step >= STEPS:
             return
-        # Only the first attempt uses an old connection, which can be dead. At a member, more would only add handshakes.
+        # If this attempt gets no answer, the race repeats it on a new connection in only two cases. The first attempt
+        # of a race uses an existing connection, which can be dead. At a load balancer, a new connection can lead to
+        # another node. In all other cases, a repetition would only add handshakes.
         is_shared = self._addresses.is_shared(address)
         if not is_first and (is_shared or not turn.has_failed) and self._step - turn.connected_step >= _REPEAT_STEPS:
             turn.connected_step = self._step

@@ -1,4 +1,4 @@
-"""What one process has open at the nodes for one kind of requests."""
+"""The connections and the search that one process has open for one kind of requests."""
 
 from __future__ import annotations
 
@@ -39,12 +39,16 @@ class Search:
         self.thread: threading.Thread | None = None
 
     def wait(self, seconds: float) -> bool:
-        """Tells whether the search has ended in time. Then its thread has ended too, so that a fork is safe."""
+        """Waits for the search, and tells whether it has ended in time.
+
+        If the result is true, the thread of the search has ended too, so the program can safely fork.
+        """
         if not self.done.wait(max(0, seconds)):
             return False
         if self.thread:
             self.thread.join()
-        if isinstance(self.error, HoldfastError):  # each caller changes its error
+        # Raise a copy of the error, because each caller modifies the error that it receives.
+        if isinstance(self.error, HoldfastError):
             raise type(self.error)(str(self.error), self.error.reason)
         if self.error:
             raise self.error
@@ -58,7 +62,7 @@ class Route:
         self.warns_of_outage = warns_of_outage
         self.idle: dict[Address, list[Connection]] = {}
         self.opening: dict[Address, list[Connection]] = {}
-        """The connections whose handshake has outlasted an attempt. The next attempt continues it."""
+        """The connections whose handshake took longer than an attempt. The next attempt continues the handshake."""
         self.failures = Failures()
         self.calls, self.polls = CallLimit(MAX_CALLS, self.failures), CallLimit(MAX_POLLS, self.failures)
         self.search: Search | None = None
@@ -79,11 +83,16 @@ class Route:
 
     def warn(self, message: str) -> None:
         """Logs in another thread, so that a blocked log delays no renewal."""
-        with suppress(RuntimeError):  # it stays in the queue until the next line
+        # If no thread can be started, the message stays in the queue until the next message is logged.
+        with suppress(RuntimeError):
             self._log_lines.submit(partial(log.warning, "%s", message))
 
     def reconnect(self, address: Address, is_shared: bool) -> None:
-        """Lets the next request use a new connection. A handshake that waits at a member keeps its place there."""
+        """Closes the idle connections to an address, so that the next request uses a new one.
+
+        A connection whose handshake is unfinished is closed only at a load balancer. At a member, a new handshake would
+        have to wait again.
+        """
         close_all([self.idle.get(address, []), self.opening.get(address, []) if is_shared else []])
 
     def close(self) -> None:

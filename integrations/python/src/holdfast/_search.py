@@ -33,7 +33,10 @@ class _Nodes(Protocol):
 
 
 class NodeSearch:
-    """Any thread can use it. The running search belongs to a route, so a child process does not inherit it."""
+    """Searches for a working node. Any thread can use this object.
+
+    The running search belongs to a route, so a child process does not inherit it.
+    """
 
     def __init__(self, nodes: _Nodes, addresses: AddressList) -> None:
         self._nodes, self._addresses, self._is_identity_required = nodes, addresses, bool(nodes.cluster.identity)
@@ -42,7 +45,11 @@ class NodeSearch:
         self.refreshed_at = -math.inf
         self._refreshed_for = self._addresses.first, ""
         self._responses = 0.0, 0.0
-        """The times of the last two races. The shorter one counts, so that one election does not slow the next race."""
+        """The response times of the last two races.
+
+        The delay of the next race depends on the shorter one, so that one slow response during an election does not
+        slow down that race.
+        """
 
     def delay(self, ttl: float) -> float:
         return race_delay(ttl, min(self._responses))
@@ -88,7 +95,11 @@ class NodeSearch:
         return True
 
     def _valid_status(self, route: Route, timeout: float, is_first_contact: bool, address: Address) -> Answer:
-        """The first contact can be any node. Later, only a node of the cluster or its successor wins, if it serves."""
+        """Asks a node for its status, and raises `Retry` unless the node can win the search.
+
+        At the first contact, any node can win, except that it must report a cluster id if the user has set an identity.
+        Later, the node must be serving, and must belong to the client's cluster or to one that was restored from it.
+        """
         status = self._nodes.status(route, address, timeout)
         reported, body = KnownCluster.of(status.body), status.body
         objection = "" if is_first_contact else self._nodes.cluster.after(reported).objection(reported)
@@ -123,7 +134,9 @@ class NodeSearch:
         reported = [(str(it), KnownCluster.of(known[it].body)) for it in configured if it in known]
         cluster = self._nodes.cluster.choose(reported)
         self._nodes.change_cluster(cluster)
-        for address in sorted(known, key=lambda it: _rank(known[it])):  # the best node is the last one
+        # Each node moves to the front in turn, so the best one must come last: the leader, or else a node that is
+        # serving.
+        for address in sorted(known, key=lambda it: _rank(known[it])):
             if known[address].cluster_id == cluster.id:
                 self._learn(address, known[address])
                 self._addresses.move_to_front(address)
@@ -131,20 +144,28 @@ class NodeSearch:
         self.has_met = bool(cluster.id) or any(it.body.get("serving") for it in known.values())
 
     def _learn(self, address: Address, status: Answer) -> bool:
-        """Returns false, and learns nothing, if the node belongs to another cluster or epoch."""
+        """Records the members and the lease time from the status of a node.
+
+        Returns false, and records nothing, if the node belongs to another cluster or epoch.
+        """
         cluster, reported = self._nodes.cluster, KnownCluster.of(status.body)
         if cluster.objection(reported):
             return False
         self._addresses.learn(address, status.body)
         self.refreshed_at = now()
         if status.body.get("serving"):
-            if reported.epoch > cluster.epoch:  # only a status has it, and none of 0.8.0
+            # The client learns the epoch here, because only a status contains it. Nodes of version 0.8.0 do not report
+            # it.
+            if reported.epoch > cluster.epoch:
                 self._nodes.change_cluster(reported)
             self._nodes.note_lease_time(status.body.get("leaseTime", "0"), status.sent)
         return True
 
     def refresh(self, route: Route, address: Address, leader: str) -> None:
-        """Asks a node that has just answered for the members, if they are old or the leader may be elsewhere."""
+        """Refreshes the list of members in the background, from a node that has just answered.
+
+        It does so if the list is old, or sooner if the leader or the address in use has changed.
+        """
         present = self._addresses.first, leader
         if now() - self.refreshed_at >= (_REFRESH if present == self._refreshed_for else _MIN_REFRESH):
             self.refreshed_at, self._refreshed_for = now(), present
@@ -153,7 +174,10 @@ class NodeSearch:
                 threading.Thread(target=ask, name="holdfast-search", daemon=True).start()
 
     def _follow_leader(self, route: Route, address: Address) -> None:
-        """Calls move to the leader as soon as it has answered. The next call or refresh finds out about a failure."""
+        """Asks a node who the leader is, and moves the calls there as soon as the leader has answered.
+
+        Failures are ignored, because the next call or refresh detects them.
+        """
         with suppress(Retry, HoldfastError):
             status = self._nodes.status(route, address, _MAX_STATUS)
             leader = self._learn(address, status) and self._addresses.address_of(status.body.get("leaderId", ""))

@@ -22,7 +22,8 @@ from .guard._handles import joins_outer_transaction, own_handle
 
 _TIME_FOR_BLOCK = 1  # in seconds, from the grant to the `with` statement
 
-# Nothing here keeps a session alive, so the locks of a dropped one are released.
+# This module has only weak references to sessions and their transactions. If the program drops a session, it can be
+# collected, and its locks are then released.
 _known: weakref.WeakKeyDictionary[Any, Transaction] = weakref.WeakKeyDictionary()
 
 
@@ -47,7 +48,11 @@ class Transaction:
                 raise loss
 
     def end(self) -> None:
-        """In a thread, the locks are free when the commit returns. An event loop must not wait for the cluster."""
+        """Marks the transaction as ended, and releases the locks that no block still uses.
+
+        In a thread, this method waits for the releases, so the locks are free when the commit returns. In an asyncio
+        task, it does not wait, because that would block the event loop.
+        """
         self._has_ended = True
         leases = [it for it in {hold.lease for hold in self.holds} if not it.leases.route.is_inherited and it.settle()]
         releases = [it.leases.releases.submit(functools.partial(_release, it)) for it in leases]
@@ -56,14 +61,18 @@ class Transaction:
 
 
 def _release(lease: Lease) -> None:
-    """Releases a lock for which no block waits, so only the log can report that the cluster had ended it."""
+    """Releases a lease after its transaction, and logs an error if the cluster had already ended it.
+
+    No block waits for this release, so there is no caller to whom the loss could be raised.
+    """
     if not lease.release() and lease.cause == RELEASED and now() < lease.ends_at():
         log.error("%s was lost before its transaction ended: the cluster has ended it", lease.request.title)
 
 
 def _before_commit(session: Any) -> None:
     if session.get_transaction() in _known:
-        session.flush()  # it can take long
+        # Flush before checking the locks, because a lock can be lost during a long flush.
+        session.flush()
         _known[session.get_transaction()].check_locks()
 
 
@@ -178,7 +187,10 @@ class UntilLocks:
             self._leases.workers.add(functools.partial(self._forget_after, lease, transaction))
 
     def _forget_after(self, lease: Lease, transaction: Transaction) -> bool:
-        """Also releases the lock of a session that the program has dropped, for which there is no event."""
+        """Releases and forgets a lease once its transaction has ended. Returns false if it must be called again.
+
+        This also covers a session that the program has dropped, for which SQLAlchemy sends no event.
+        """
         if self._leases.route.is_inherited:
             return True
         if transaction.is_open() or not lease.settle():
@@ -236,7 +248,10 @@ class UntilLocks:
 
 
 def warn_unless_released(hold: Hold) -> None:
-    """The option `until` was None, so the program may expect a transaction to release the lock."""
+    """Logs a warning if a call with `until=None` has returned a lock that no block uses within a second.
+
+    The program may expect a transaction to release that lock, but none will.
+    """
     granted = now()
 
     def check() -> bool:

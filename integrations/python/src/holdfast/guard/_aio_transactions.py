@@ -58,10 +58,10 @@ class _Asyncpg:
         return True
 
     async def reload(self) -> None:
-        """Has no objects."""
+        """Does nothing, because a plain connection has no ORM objects to reload."""
 
     def before_own_commit(self, check: Callable[[], Steps[None]]) -> None:
-        """The block must not commit."""
+        """Does nothing, because a block on a plain connection must not commit by itself."""
 
     def is_in_transaction(self) -> bool:
         return bool(has_transaction(self.database))
@@ -74,7 +74,9 @@ class _Asyncpg:
         if is_savepoint and not self.is_in_transaction():
             if self.is_in_block():
                 raise in_autocommit_mode()
-            await self.execute(Query("SELECT 1"))  # otherwise psycopg would begin a transaction, and commit it
+            # Open the program's transaction with a statement first. Otherwise psycopg would begin a transaction instead
+            # of a savepoint, and commit it at the end of the block.
+            await self.execute(Query("SELECT 1"))
         async with self.database.transaction():
             yield
 
@@ -85,14 +87,14 @@ class _Psycopg(_Asyncpg):
     async def execute(self, query: Query) -> Result:
         database = self.database
         async with database.cursor(row_factory=sys.modules["psycopg.rows"].dict_row) as cursor:
-            # A pipeline gets its results at the end of a block.
+            # In pipeline mode, use a nested pipeline block, because the results arrive only at the end of a block.
             async with database.pipeline() if database.pgconn.pipeline_status else AsyncExitStack():
                 await cursor.execute(query.sql, query.parameters)
             return Result(cursor.rowcount, await cursor.fetchall() if query.has_rows else [])
 
 
 class _SqlAlchemy:
-    """Runs the handle for threads through `run_sync`, as SQLAlchemy runs its own code."""
+    """Adapts SQLAlchemy for asyncio by running the synchronous handle through `run_sync`, as SQLAlchemy does itself."""
 
     def __init__(self, database: Any) -> None:
         self._database = database
@@ -118,7 +120,7 @@ class _SqlAlchemy:
         return await self._call(self._handle.flush)
 
     async def reload(self) -> None:
-        """An expired attribute cannot load itself in a task."""
+        """Reloads all objects of the session now, because an expired attribute cannot load itself under asyncio."""
         for it in list(getattr(self._database, "identity_map", {}).values()):
             with suppress(sys.modules["sqlalchemy"].exc.InvalidRequestError):  # its row was deleted
                 await self._database.refresh(it)
@@ -158,7 +160,10 @@ def handle_of(given: Any) -> Handle:
 
 @asynccontextmanager
 async def _lent(database: Any) -> AsyncIterator[Any]:
-    """An error at the end must not make a committed transaction look failed."""
+    """Yields a connection or session, which it borrows if `database` is a pool, an engine or a function.
+
+    An error in returning it is ignored, because that error must not make a committed transaction look failed.
+    """
     if not is_source(database):
         yield database
         return
@@ -197,7 +202,8 @@ async def locked(names: list[str], given: Any, take: Callable[[], Awaitable[Any]
         async with _new(database, Fence(held), sorted(names), False) as session:
             yield session
     finally:
-        with suppress(LockLost):  # the database has decided the outcome
+        # Ignore a loss of the lock here: the commit or rollback has already decided the outcome.
+        with suppress(LockLost):
             await held.release()
 
 
@@ -264,7 +270,8 @@ async def _block(scope: Scope) -> AsyncIterator[None]:
             yield
     finally:
         try:
-            # The nested calls of other tasks can still be running. After a rollback, they would write without a guard.
+            # Wait for nested calls that are still running in other tasks. After a rollback, they would write without a
+            # guard.
             async with scope.turn:
                 pass
         finally:

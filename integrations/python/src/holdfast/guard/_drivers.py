@@ -23,7 +23,10 @@ def describe(database: object) -> str:
 
 
 def has_transaction(connection: Any) -> bool | None:
-    """Returns None for a driver that does not tell. Those for MySQL notice only a transaction that has written."""
+    """Tells whether a connection is in a transaction, or returns None if its driver does not tell.
+
+    The drivers for MySQL notice only a transaction that has written.
+    """
     packages = packages_of(connection)
     if "psycopg" in packages or "psycopg2" in packages:
         return bool(connection.info.transaction_status)
@@ -37,6 +40,9 @@ def has_transaction(connection: Any) -> bool | None:
 
 
 def has_code(error: BaseException, *codes: object) -> bool:
-    """Tells whether an error of a driver has one of some SQL states or numbers. Django and SQLAlchemy wrap it."""
+    """Tells whether a driver's error has one of the given SQL states or error numbers.
+
+    The causes of the error are checked too, because Django and SQLAlchemy wrap the errors of the driver.
+    """
     found = [getattr(error, it, None) for it in ("sqlstate", "pgcode", "errno")] + list(error.args[:1])
     return any(it in codes for it in found) or (error.__cause__ is not None and has_code(error.__cause__, *codes))

@@ -8,9 +8,12 @@ from .._telemetry import report_refusal
 from ._drivers import has_code
 from ._sql import Dialect, Query, Statement, Steps
 
-MAX_TRIES = 20  # each conflict means that another transaction has committed, so few tries are enough
+# The maximum number of attempts to begin a transaction. Each conflict means that another transaction has committed, so
+# few attempts are enough.
+MAX_TRIES = 20
 
-# It disappears if the transaction ends, and cannot be released if the transaction has failed.
+# The guard sets this savepoint after it has presented the token, and releases it before the commit. The release fails
+# if the transaction has ended or failed in between.
 MARK = Query("SAVEPOINT holdfast_transaction")
 
 
@@ -28,7 +31,8 @@ class Fence:
             raise InvalidArgument(f"held is {held!r}; it must be a held lock or its token")
         self.token = token
         self.names = sorted(held.names) if isinstance(held, HeldState) else []
-        # The child of a fork can work for its parent, and does not know whether that still holds the lock.
+        # In a forked child, use only the token and do not check the hold. The child can work for its parent, but does
+        # not know whether the parent still holds the lock.
         self._hold = held._hold if isinstance(held, HeldState) and not held._lease.leases.route.is_inherited else None
         if isinstance(held, HeldState) and held._lease.request.terms["mode"] != "EXCLUSIVE":
             raise InvalidArgument(
@@ -72,7 +76,8 @@ class Fence:
             command = "postgres" if dialect.is_postgres else "mariadb" if dialect.is_mysql else "sqlite"
             problem = "the database has no table for fencing tokens"
             raise UsageError(f"{problem}; create it with the SQL of `holdfast guard {command}`") from error
-        self.check()  # the statement can have waited for an earlier holder
+        # Check the lock again, because the statement can have waited for an earlier holder.
+        self.check()
 
     def present_to_open(self, dialect: Dialect, resources: list[str], once: bool) -> Steps[None]:
         if not dialect.is_postgres:
@@ -93,7 +98,11 @@ class Fence:
                 raise self.stale(name, int(newest))
 
     def _write_table(self, dialect: Dialect, resources: list[str]) -> Steps[None]:
-        """The query comes last, because it begins the snapshot. That must not happen before all rows are locked."""
+        """Writes the token to the rows of the resources, and then reads their newest token.
+
+        The query must come after the write, because the first query begins the snapshot of the transaction. A snapshot
+        from before all rows are locked could miss the commit of the previous holder.
+        """
         write, read = Statement(dialect), Statement(dialect)
         rows = ", ".join(f"({write.bind(it)}, {write.token(self.token)})" for it in resources)
         keep_newest = (
@@ -110,7 +119,11 @@ class Fence:
 
 
 def release_mark() -> Steps[None]:
-    """After an error that the block has caught, a commit could report success although the database has rolled back."""
+    """Checks that the transaction can still commit.
+
+    Releasing the savepoint fails if the transaction has failed or ended. Without this check, a commit after an ignored
+    error could report success although the database has rolled back.
+    """
     try:
         yield Query("RELEASE " + MARK.sql)
     except Exception as error:

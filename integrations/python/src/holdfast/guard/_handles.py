@@ -72,7 +72,9 @@ class Handle:
     def is_in_transaction(self) -> bool:
         if not self.dialect.is_mysql:
             return bool(has_transaction(self.database))
-        try:  # the driver does not notice a transaction that has only read
+        # Ask the server, because MySQL drivers do not notice a transaction that has only read. This statement fails
+        # inside a transaction.
+        try:
             self.execute(Query("SET TRANSACTION READ WRITE"))
         except Exception as error:
             if has_code(error, _TRANSACTION_IN_PROGRESS):
@@ -91,7 +93,8 @@ class Handle:
 
     @contextmanager
     def transaction(self) -> Iterator[None]:
-        # In autocommit mode, the methods of some drivers do nothing.
+        # Send BEGIN and COMMIT as SQL, except in PostgreSQL without autocommit. In autocommit mode, the `commit` and
+        # `rollback` methods of some drivers do nothing.
         uses_sql = not self.dialect.is_postgres or self.database.autocommit
         if uses_sql:
             self.execute(Query("BEGIN"))
@@ -118,7 +121,10 @@ class Handle:
 
 class _Psycopg(Handle):
     def execute(self, query: Query) -> Result:
-        """The connection can have another row factory. A pipeline gets its results at the end of a block."""
+        """Runs a query with its own row factory, because the program can have set another one on the connection.
+
+        In pipeline mode, it uses a nested pipeline block, because the results arrive only at the end of a block.
+        """
         database = self.database
         with database.cursor(row_factory=sys.modules["psycopg.rows"].dict_row) as cursor:
             with database.pipeline() if database.pgconn.pipeline_status else nullcontext():
@@ -146,7 +152,11 @@ class _Django(Handle):
         return True
 
     def is_in_transaction(self) -> bool:
-        """A durable block refuses an outer one, except that of a `TestCase`. Nothing here opens a connection."""
+        """Tells whether the program has an open transaction, without opening a connection.
+
+        The atomic block of a `TestCase` does not count. To tell the two apart, this method enters a durable block,
+        which Django refuses inside any atomic block except that of a `TestCase`.
+        """
         if not self.database.in_atomic_block:
             return self.database.connection is not None and not self.database.get_autocommit()
         try:
@@ -193,7 +203,10 @@ class _SqlAlchemyConnection(Handle):
         return Result(0, [dict(it) for it in result.mappings()]) if query.has_rows else Result(result.rowcount, [])
 
     def _refuse_autocommit(self) -> None:
-        """With the isolation level AUTOCOMMIT, SQLAlchemy has a transaction that the database knows nothing of."""
+        """Raises an error if the driver's connection has no open transaction.
+
+        With the isolation level AUTOCOMMIT, SQLAlchemy reports a transaction although the database has none.
+        """
         if has_transaction(self.connection().connection.driver_connection) is False:
             raise in_autocommit_mode()
 
@@ -214,7 +227,8 @@ class _SqlAlchemyConnection(Handle):
             if self._check:
                 self.run(self._check())
         except BaseException:
-            with suppress(Exception):  # after a failed commit, SQLAlchemy sends no rollback
+            # Roll back here, because SQLAlchemy sends no rollback after a failed commit.
+            with suppress(Exception):
                 self.database.connection.rollback()
             raise
         self._is_committed = True
@@ -226,11 +240,11 @@ class _SqlAlchemyConnection(Handle):
         return bool(self.database.in_nested_transaction())
 
     def require_transaction(self) -> None:
-        """The next statement begins one."""
+        """Does nothing, because SQLAlchemy begins a transaction with the next statement."""
 
     @contextmanager
     def transaction(self) -> Iterator[None]:
-        """SQLAlchemy refuses each statement that follows a commit inside this block."""
+        """Runs a block in a new transaction. If the block commits by itself, SQLAlchemy refuses further statements."""
         sqlalchemy = sys.modules["sqlalchemy"]
         with ExitStack() as stack:
             # Version 1.4 has no events for a connection from `engine.execution_options`, so its block cannot commit.
@@ -250,7 +264,7 @@ class _SqlAlchemyConnection(Handle):
 
 class _SqlAlchemySession(_SqlAlchemyConnection):
     def _listeners(self) -> dict[str, Callable[[object], None]]:
-        """A savepoint has the same events."""
+        """Returns the listeners for a commit. They must ignore savepoints, which send the same events."""
         return {"before_commit": self._before_commit, "after_commit": self._after_commit}
 
     def _before_commit(self, _: object) -> None:
@@ -299,7 +313,7 @@ def joins_outer_transaction(session: Any) -> bool:
 
 
 def own_handle(database: Any) -> Any:
-    """Resolves the objects that stand for the connection or the session of each thread or task."""
+    """Resolves a proxy, such as `django.db.connection` or a `scoped_session`, to the caller's connection or session."""
     if "django" in packages_of(database) and hasattr(database, "alias"):
         return sys.modules["django.db"].connections[database.alias] if _is_proxy(database) else database
     return database() if hasattr(database, "session_factory") else database
@@ -318,7 +332,10 @@ def is_source(database: Any) -> bool:
 
 @contextmanager
 def lent(database: Any) -> Iterator[Any]:
-    """An error at the end must not make a committed transaction look failed."""
+    """Yields a connection or session, which it borrows if `database` is a pool, an engine or a function.
+
+    An error in returning it is ignored, because that error must not make a committed transaction look failed.
+    """
     if not is_source(database):
         yield database
         return

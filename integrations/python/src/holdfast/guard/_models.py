@@ -95,7 +95,11 @@ class Typed:
 
 
 class SqlAlchemyName(Table):
-    """SQLAlchemy cannot find a model by the name of its table, except through an object that the session has loaded."""
+    """A table that the program has given by its name, for use with a session of SQLAlchemy.
+
+    SQLAlchemy cannot find a model by the name of its table, except through an object that the session has loaded. So
+    this class refuses values that only a model can convert.
+    """
 
     def __init__(self, session: Any, name: str) -> None:
         super().__init__(*name.split("."))

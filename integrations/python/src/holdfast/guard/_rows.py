@@ -77,7 +77,8 @@ class RowGuard:
     def write(self) -> Steps[None]:
         token, is_mysql = self.fence.token, self.dialect.is_mysql
         self.fence.check()
-        # In MySQL, a subquery of the update would take a shared lock first, and two writers would deadlock.
+        # In MySQL, check the row with a separate locking query first. A subquery in the update would take a shared lock
+        # before the exclusive one, and two writers would deadlock.
         before = _token(self._accepted((yield self.select(self.conditions)).rows)) if is_mysql else 0
         for _ in range(_MAX_TRIES):
             if (yield from self._update()):
@@ -95,7 +96,7 @@ class RowGuard:
         changes = [f"{self._name(name)} = {self._bind(sql, name, it)}" for name, it in self.values.items()]
         changes += [f"{self._name(n)} = {self._name(n)} + {self._bind(sql, n, it)}" for n, it in self.add.items()]
         comparison = "=" if self.needs_claim else "<" if self.once else "<="
-        # The cast prevents that tokens are compared as text.
+        # Cast the stored token to a number, so that tokens in a text column are not compared as text.
         text = (
             f"UPDATE {self._target()} SET {', '.join([*changes, f'{fence} = {sql.token(token)}'])}"
             f" WHERE {self._matches(sql, self.conditions)}"
@@ -110,7 +111,11 @@ class RowGuard:
         return changed == 1
 
     def select(self, conditions: list[Condition], columns: str = "") -> Query:
-        """In MySQL, a plain read would see an old snapshot, or begin one for the later reads of the program."""
+        """Builds the query that reads the matching rows, at most two.
+
+        In MySQL, the query uses FOR UPDATE. A plain read would see an old snapshot of the transaction, or would begin a
+        snapshot that makes the later reads of the application out of date.
+        """
         sql, locking = Statement(self.dialect), " FOR UPDATE" if self.dialect.is_mysql else ""
         rows = f"{self._target()} WHERE {self._matches(sql, conditions)}"
         token = f"{self.dialect.quote(self.column)} AS holdfast_token"
@@ -134,7 +139,10 @@ class RowGuard:
         return rows[0]
 
     def _check_column(self) -> Steps[None]:
-        """MySQL without strict mode and SQLite store another number if the token does not fit."""
+        """Raises an error if the token column is too small for the token that was just written.
+
+        SQLite, and MySQL without strict mode, silently store another number if the token does not fit.
+        """
         token = self.fence.token
         if token <= _MAX_INT or self.needs_claim or self.dialect.is_postgres or not self.key:
             return

@@ -48,7 +48,11 @@ class Scope:
 
     @contextmanager
     def running(self) -> Iterator[None]:
-        """A dependency of FastAPI ends in another context than it began in, so the variable cannot be reset."""
+        """Makes this scope the innermost one during a block, and records an error of the block.
+
+        The context variable is restored with `set` instead of `reset`. A dependency of FastAPI ends in another context
+        than it began in, and `reset` would fail there.
+        """
         before = _innermost.get()
         _innermost.set(self)
         try:
@@ -60,7 +64,11 @@ class Scope:
             _innermost.set(before)
 
     def require_success(self) -> None:
-        """Also precedes each nested call, which would have no transaction after a deadlock in MariaDB."""
+        """Raises an error if the block or a nested call has failed.
+
+        This check runs before the commit and before each nested call. After a deadlock, MariaDB has already rolled
+        back, so a nested call would run without a transaction.
+        """
         if self.failures:
             problem = "the transaction is rolled back, because its block or a nested call has failed"
             raise UsageError(problem) from self.failures[0]
@@ -104,7 +112,10 @@ def is_own(connection: object) -> bool:
 
 @contextmanager
 def one_worker(connection: object) -> Iterator[None]:
-    """The blocks of two threads or tasks on one connection would end each other's transaction."""
+    """Reserves a connection for this thread or task during a block, and raises an error if another one has it.
+
+    The blocks of two threads or tasks on one connection would end each other's transaction.
+    """
     is_nested, worker = is_own(connection), current_worker()
     if _busy.setdefault(id(connection), worker) is not worker:
         raise UsageError("another thread or task has a fenced transaction on this connection; give each its own one")

@@ -20,7 +20,8 @@ class Dialect:
         self.is_postgres = self.product.startswith(("postg", "psycopg", "pg8000", "asyncpg"))
 
     def quote(self, name: str) -> str:
-        mark = "`" if self.is_mysql or self.is_sqlite else '"'  # SQLite takes an unknown "name" for a string
+        # Use backticks in SQLite too, because SQLite treats an unknown name in double quotes as a string.
+        mark = "`" if self.is_mysql or self.is_sqlite else '"'
         quoted = mark + name.replace(mark, 2 * mark) + mark
         if self._escapes_colons:
             return quoted.replace(":", r"\:")
@@ -56,7 +57,7 @@ class Statement:
         return _MARKERS[self._dialect.style].format(len(self._values))
 
     def token(self, token: int) -> str:
-        """asyncpg would refuse a number for a text column without the cast."""
+        """Binds a token. In PostgreSQL, it adds a cast, without which asyncpg refuses a number for a text column."""
         return f"CAST({self.bind(token)} AS bigint)" if self._dialect.is_postgres else self.bind(token)
 
     def query(self, sql: str) -> Query:

@@ -35,7 +35,8 @@ def locked(names: list[str], given: Any, take: Callable[[], Held]) -> Iterator[A
     held = take().__enter__()
 
     def release() -> None:
-        with suppress(LockLost):  # the database has decided the outcome
+        # Ignore a loss of the lock here: the commit or rollback has already decided the outcome.
+        with suppress(LockLost):
             held.release()
 
     try:
@@ -78,7 +79,9 @@ def _new(
         if handle.is_in_transaction():
             raise in_open_transaction()
         with _begin(handle, fence, resources, once):
-            if release and hasattr(session, "on_commit"):  # the later hooks of Django can need the lock
+            # In Django, release the lock in the first `on_commit` hook, because the program's own hooks can need the
+            # lock.
+            if release and hasattr(session, "on_commit"):
                 session.on_commit(release)
             scope = Scope(database, session, resources, threading.Lock(), None)
             handle.before_own_commit(lambda: scope.check_commit(fence))
@@ -90,7 +93,11 @@ def _new(
 
 
 def _begin(handle: Handle, fence: Fence, resources: list[str], once: bool, tries: int = MAX_TRIES) -> ExitStack:
-    """Repeats the start after a conflict. That is safe, because no code of the program has run yet."""
+    """Begins a transaction and presents the token.
+
+    After a serialization failure or a deadlock, it retries with a new transaction. That is safe, because no code of the
+    application has run yet.
+    """
     try:
         with ExitStack() as stack:
             stack.enter_context(handle.transaction())
@@ -109,5 +116,6 @@ def _block(scope: Scope) -> Iterator[None]:
         with scope.running():
             yield
     finally:
-        with scope.turn:  # a nested call of another thread can still be running
+        # Wait for a nested call that is still running in another thread.
+        with scope.turn:
             scope.is_running = False
