@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Creates the AOT caches of an installation: it runs {@link CommandTraining} against {@link NodeTraining}. Their folder
- * gets its name last, so the launcher never finds an incomplete one.
+ * Creates the AOT caches of an installation by running {@link CommandTraining} against {@link NodeTraining}. The caches
+ * are written to a work folder, which is renamed only when they are complete. The launcher therefore never finds an
+ * incomplete cache.
  *
  * <p>{@code docs/contributors/decisions/0002-quick-commands.md} lists the caches.
  */
@@ -29,10 +30,16 @@ final class Caches {
     private static final Duration STEP_LIMIT = Duration.ofMinutes(10);
     private static final int SECONDS_OF_EACH_LOAD = 4;
 
-    /** Several times what a training writes, because a node on the same disk stops if that is full. */
+    /**
+     * The free disk space that a training requires. The limit is several times what a training writes, because a node
+     * that uses the same disk would stop if the disk became full.
+     */
     private static final long NEEDED_DISK_BYTES = 1L << 30;
 
-    /** A file in the folder of the caches, if that of nodes has no profiles. */
+    /**
+     * The name of a marker file in the folder of the caches. It exists if the cache for nodes was created without
+     * profiles for the compiler, as with {@code --quick}.
+     */
     private static final String QUICK = "quick";
 
     private final Installation target;
@@ -56,7 +63,7 @@ final class Caches {
      * Creates the caches unless they exist, and deletes those of other builds.
      *
      * @param isQuick whether the cache of nodes may lack the profiles for the compiler, which need a long load
-     * @param beforeWork runs if there is something to do
+     * @param beforeWork runs before the training starts; does not run if the caches are up to date
      */
     static void make(Installation target, boolean isQuick, Runnable beforeWork)
             throws IOException, InterruptedException {
@@ -74,7 +81,7 @@ final class Caches {
             }
             beforeWork.run();
             Path work = target.folder().resolve("training");
-            TemporaryFolder.delete(work); // of an attempt that has failed
+            TemporaryFolder.delete(work); // a failed attempt can have left this folder
             long freeBytes = Files.getFileStore(target.folder()).getUsableSpace();
             if (freeBytes < NEEDED_DISK_BYTES) {
                 throw failure("the disk of " + target.folder() + " has " + (freeBytes >> 20)
@@ -128,7 +135,8 @@ final class Caches {
         NodeTraining.Endpoints endpoints = NodeTraining.prepare(work);
         boolean hasProfiles = !isQuick && target.hasServer();
         Step nodes = start("nodes", nodeTraining(hasProfiles));
-        // Each cache needs much space, so a host for jobs has only the one that all commands can use.
+        // Each cache needs much disk space. An installation without the server therefore gets only the cache "full",
+        // which all commands can use.
         List<String> caches = target.hasServer() ? List.of("small", "plain", "full") : List.of("full");
         for (String cache : caches) {
             List<String> training = command(
@@ -171,7 +179,8 @@ final class Caches {
             words.addAll(List.of("-XX:AOTMode=record", "-XX:AOTConfiguration=node.config"));
         }
         if (!hasProfiles) {
-            // With the profiles of a short load, the JVM would take busy code for idle, and compile it later.
+            // Record no profiles without the long load. The profiles of a short load would make frequently used code
+            // look rarely used, and the JVM of a node would then compile that code later.
             words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-AOTRecordTraining"));
         }
         words.addAll(
@@ -190,7 +199,10 @@ final class Caches {
         };
     }
 
-    /** Nothing checks a cache before each use, which would take too long. */
+    /**
+     * Returns the JVM options that verify a new cache. A cache is verified only once, after its creation, because a
+     * check at each start would take too long.
+     */
     private String[] verifying(String cache) {
         return new String[] {
             "-XX:AOTMode=on", "-XX:+VerifySharedSpaces", "-XX:AOTCache=result/" + cache + ".aot", "-version"
@@ -207,7 +219,7 @@ final class Caches {
                 }
             }
         }
-        // A running JVM keeps the cache that it has opened.
+        // The old caches can be removed while they are in use, because a running JVM keeps its cache file open.
         try (DirectoryStream<Path> old = Files.newDirectoryStream(target.folder(), "caches-[0-9]*")) {
             for (Path folder : old) {
                 Files.move(folder, work.resolve(folder.getFileName()));
@@ -216,7 +228,10 @@ final class Caches {
         Files.move(result, target.caches(), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** {@return the words that start a JVM as the launcher does for {@code run}, if this machine can do that} */
+    /**
+     * {@return a command that runs the given JVM under {@code watchdog.sh}, as the launcher does for {@code run}} If
+     * this machine has no bash, the command is returned unchanged.
+     */
     private List<String> belowWatchdog(List<String> jvm) throws IOException {
         Optional<Path> bash = Executables.find("bash");
         if (bash.isEmpty()) {
@@ -256,7 +271,10 @@ final class Caches {
                 .toList();
     }
 
-    /** The process gets no variable of the user, because those can name a real cluster, an agent, or systemd. */
+    /**
+     * Starts one step of the training. The process inherits only the few environment variables that are listed here,
+     * because the user's other variables could connect it to a real cluster, a Java agent, or systemd.
+     */
     private synchronized Step start(String name, List<String> words) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(words)
                 .directory(work.toFile())

@@ -27,8 +27,10 @@ final class CommandTraining {
     /**
      * Exits with 0 if all commands have succeeded.
      *
-     * @param arguments the name of the cache; the endpoints of a cluster without TLS; those of one with TLS; the folder
-     *     with the files for that one; the program for {@code run}, which gets the last words of this process
+     * @param arguments in this order: the name of the cache, the endpoints of a cluster without TLS, the endpoints of a
+     *     cluster with TLS, the folder with the certificates and the token for that cluster, and the program that
+     *     {@code run} starts. The program must be last, because {@code run} takes its command from the end of this
+     *     process's command line
      */
     public static void main(String[] arguments) {
         Optional<JobWatchdog> watchdog = JobWatchdog.current();

@@ -23,7 +23,10 @@ import java.util.stream.Stream;
  * @param javaHome the Java that runs them
  */
 record Installation(Path folder, Path javaHome) {
-    /** What the commands on a host for jobs need. The help and the completion also load the class of {@code guard}. */
+    /**
+     * The modules of the Java runtime in the package without the server. The list also covers the class of
+     * {@code guard}, because the help and the shell completion load that class.
+     */
     private static final String MODULES_FOR_JOBS = "java.base,java.logging,java.naming,java.sql,jdk.unsupported";
 
     /** {@return the installation from which this process runs} */
@@ -51,7 +54,7 @@ record Installation(Path folder, Path javaHome) {
         return Files.exists(lib().resolve("node-jars"));
     }
 
-    /** {@return the class path in a list of the build, such as {@code client-jars}} */
+    /** {@return the class path of the jars that a file in {@code lib/} lists, such as {@code client-jars}} */
     String classPath(String list) throws IOException {
         return Files.readAllLines(lib().resolve(list)).stream()
                 .map(jar -> lib().resolve(jar).toString())
@@ -111,7 +114,10 @@ record Installation(Path folder, Path javaHome) {
         return copy;
     }
 
-    /** Keeps the time of the file, on which the AOT caches depend. */
+    /**
+     * Copies a file of {@code lib/}, and keeps its modification time. An AOT cache is used only if no jar is newer than
+     * the cache.
+     */
     private Path copy(String name, Installation to) throws IOException {
         Path file = to.lib().resolve(name);
         Files.createDirectories(file.getParent());

@@ -81,7 +81,10 @@ public final class Main {
                 .setErr(new PrintWriter(Printer.err(), true, StandardCharsets.UTF_8));
     }
 
-    /** Applies to the subcommands that have been added. */
+    /**
+     * Applies the parser settings to a command line and its present subcommands. Add the subcommands first, because
+     * those that are added later do not get the settings.
+     */
     static CommandLine withParserSettings(CommandLine line) {
         return line.setCaseInsensitiveEnumValuesAllowed(true)
                 .setExpandAtFiles(false); // names and arguments of CMD can begin with @

@@ -69,8 +69,8 @@ final class NodeTraining {
     private NodeTraining() {}
 
     /**
-     * Exits with 0 if all steps have succeeded. The load begins at the end of stdin, so this process also ends if its
-     * parent is killed.
+     * Runs the nodes, and exits with 0 if all steps have succeeded. The load starts when stdin is closed. That also
+     * happens if the parent process is killed, so this process then finishes instead of waiting forever.
      *
      * @param arguments the folder that {@link #prepare} has filled; the seconds of each phase of load. With 0, each
      *     caller takes one lock
@@ -109,7 +109,10 @@ final class NodeTraining {
         System.exit(code);
     }
 
-    /** The endpoints of the three nodes without TLS, separated by commas, and that of the single node with TLS. */
+    /**
+     * The endpoints of the training nodes: {@code plain} lists the three nodes without TLS, separated by commas, and
+     * {@code secure} is the single node with TLS.
+     */
     record Endpoints(String plain, String secure) {}
 
     /** Writes the configurations and the certificates of the nodes, and an access token. */

@@ -42,15 +42,17 @@ import picocli.CommandLine.Range;
 import picocli.CommandLine.Spec;
 
 /**
- * Stores what the annotations of the commands say, beside the AOT caches, and builds picocli's model from that. Reading
- * an annotation makes the JVM generate classes, which takes longer than a call to the cluster.
+ * Stores the picocli annotations of each command in a file beside the AOT caches, and builds picocli's model of the
+ * command from that file. This makes commands start faster: reading an annotation makes the JVM generate classes, which
+ * takes longer than a call to the cluster.
  *
- * <p>A stored model has no texts, and is used only for a call that is valid. The help and each error come from the
- * annotations. A command with an attribute that this class does not know gets no stored model, and starts more slowly.
+ * <p>A stored model contains no help texts, and is used only for a valid call. The help and all error messages come
+ * from the annotations. If a command uses an attribute that this class does not know, the command gets no stored model,
+ * and starts more slowly.
  *
- * <p>The file of a command has a line for each annotated field: its kind, its class, its name, and attributes such as
- * {@code names=--ttl}, separated by tabs. A line {@code mixin} or {@code command} begins a part, and {@code end} ends
- * it.
+ * <p>The file of a command has one line for each annotated field. The line contains, separated by tabs: the kind of the
+ * field, its declaring class, its name, and attributes such as {@code names=--ttl}. A line of the kind {@code mixin} or
+ * {@code command} opens a block, and the line {@code end} closes that block.
  */
 final class StoredModels {
     private static final Set<String> TEXTS = Set.of("name", "description", "footer", "hidden", "subcommands");
@@ -64,7 +66,8 @@ final class StoredModels {
     static void writeAll(Path caches) throws IOException {
         Path folder = Files.createDirectories(caches.resolve("models"));
         for (Map.Entry<String, Class<?>> command : HoldfastCommand.SUBCOMMANDS) {
-            // 'completion' describes all other commands, and 'connection' prints its help.
+            // Two commands get no stored model, because they need the help texts: 'completion' describes all other
+            // commands, and 'connection' prints its own help.
             if (!Set.of("completion", ConnectionCommand.NAME).contains(command.getKey())) {
                 Optional<List<String>> lines = describe(command.getValue());
                 if (lines.isPresent()) {
@@ -270,7 +273,10 @@ final class StoredModels {
         return option.build();
     }
 
-    /** The two builders have no public common type. */
+    /**
+     * Builds a positional parameter. The code repeats much of {@link #option}, because picocli's two builders have no
+     * public common type.
+     */
     private static PositionalParamSpec parameter(Binding binding, String[] line) throws ReflectiveOperationException {
         Range usualArity = Range.valueOf(binding.type() == List.class ? "0..1" : "1");
         PositionalParamSpec.Builder parameter = PositionalParamSpec.builder()
@@ -324,7 +330,10 @@ final class StoredModels {
         return constructor.newInstance();
     }
 
-    /** A field of a command or of a mixin. {@code Field.get} would make the JVM generate classes. */
+    /**
+     * Reads and writes a field of a command or of a mixin. It uses a {@link VarHandle}, because {@code Field.get} would
+     * make the JVM generate classes, which slows the start.
+     */
     private record Binding(Object owner, VarHandle field) implements IGetter, ISetter {
         Class<?> type() {
             return field.varType();

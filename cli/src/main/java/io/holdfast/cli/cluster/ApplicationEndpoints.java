@@ -75,8 +75,8 @@ public final class ApplicationEndpoints extends ClientCommand {
     }
 
     /**
-     * {@return the text of an application's file with the present identity and endpoints} HTTP endpoints keep both
-     * lists.
+     * {@return the text of an application's file with the present cluster identity and endpoints} If the file sets
+     * {@code HOLDFAST_HTTP_ENDPOINTS}, only the identity is updated, and both lists of endpoints stay as they are.
      */
     static String renewed(String text, HoldfastClient client) throws InterruptedException {
         return withIdentity(
@@ -88,7 +88,10 @@ public final class ApplicationEndpoints extends ClientCommand {
         return Optional.of(client.admin().identity()).filter(it -> !it.isEmpty());
     }
 
-    /** Replaces the identity, or adds it after the endpoints and lets a shell export it. */
+    /**
+     * Sets the cluster identity in the text of an application's file. If the file has no such line, the line is added
+     * after the endpoints, and the variable is added to those that the file exports in a shell.
+     */
     static String withIdentity(String text, Optional<String> identity) {
         if (identity.isEmpty()) {
             return text;

@@ -366,7 +366,8 @@ public final class AuthCommand {
             AccessAdmin access = client.admin().access();
             List<PrincipalInfo> principals = isOnlyFiles ? List.of() : access.principals();
             List<String> suspended = isOnlyFiles ? List.of() : access.suspended();
-            // Until the cluster has imported them, these tokens belong to no principal.
+            // A token from access.tokens belongs to no principal until the cluster has imported that file. Such tokens
+            // are listed separately, without those that already appear under a principal.
             Set<String> listed = principals.stream()
                     .flatMap(it -> it.tokens().stream())
                     .map(PrincipalInfo.Token::id)

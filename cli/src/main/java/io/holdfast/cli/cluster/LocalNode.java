@@ -43,7 +43,10 @@ record LocalNode(Path folder, String id, int clientPort, int raftPort, int httpP
 
     private static final String HOST = "127.0.0.1";
 
-    /** Only for a process that the launcher has not started. */
+    /**
+     * The JVM options of a node that is started without the launcher. That happens only if this process was not started
+     * by the launcher either.
+     */
     private static final List<String> DEFAULT_OPTIONS =
             List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", "--enable-native-access=ALL-UNNAMED");
 

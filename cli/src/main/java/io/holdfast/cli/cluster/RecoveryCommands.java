@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code holdfast auth recover|resume}, which must work when no access token does. */
+/**
+ * The commands {@code holdfast auth recover} and {@code holdfast auth resume}. Both must work even if no access token
+ * is valid.
+ */
 final class RecoveryCommands {
     private RecoveryCommands() {}
 
@@ -94,7 +97,10 @@ final class RecoveryCommands {
         }
     }
 
-    /** A class of its own, because the JVM loads each command also when the jars of the server are left out. */
+    /**
+     * Asks the node on this host to create an administrator. This code needs classes of the server, so it is kept out
+     * of the command class: the JVM loads the command classes even when the server's jars are not on the class path.
+     */
     private static final class OwnNode {
         private static final Duration MAX_WAIT = Duration.ofSeconds(30);
 

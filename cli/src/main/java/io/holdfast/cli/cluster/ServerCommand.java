@@ -84,7 +84,8 @@ public final class ServerCommand implements Callable<Integer> {
             return ForegroundNode.prepareRejoin(config, Printer.err());
         }
         ProcessOutput.install();
-        // Ratis needs this later, and it takes a tenth of the start.
+        // Create the platform MBean server in the background. Ratis needs it later, and creating it takes a tenth of
+        // the node's start time.
         Thread.ofPlatform().daemon().name("holdfast-warm-up").start(ManagementFactory::getPlatformMBeanServer);
         NodeResolver.enable();
         return ForegroundNode.run(

@@ -21,8 +21,10 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /**
- * Verifies backups, and makes them from data folders. It needs classes of the server, which the launcher leaves out for
- * most commands; so the command classes, which the help always loads, do not contain this code.
+ * Verifies backups, and creates backups from data folders.
+ *
+ * <p>This code needs classes of the server, which the launcher leaves off the class path for most commands. It must
+ * therefore stay out of the command classes, which the help always loads.
  */
 final class BackupFiles {
 
@@ -39,7 +41,7 @@ final class BackupFiles {
         }
     }
 
-    /** Runs an operation, and turns the failures of its backup into those of a command. */
+    /** Runs an operation on a backup. If the backup cannot be read or used, throws a {@link CommandFailure}. */
     static ExitCode reading(String backup, Work work) throws InterruptedException {
         try {
             return work.run();

@@ -25,8 +25,11 @@ import picocli.CommandLine.Option;
         subcommands = {GuardCommand.Postgres.class, GuardCommand.MariaDb.class, GuardCommand.Sqlite.class})
 public final class GuardCommand {
     /**
-     * The option {@code --prune}. Its SQL stores the floor before it deletes a row, and the floor is never greater than
-     * the newest token of the table. So the address of a wrong cluster cannot make the database refuse future tokens.
+     * The option {@code --prune}, which deletes the rows whose token is below the {@link TokenFloor}.
+     *
+     * <p>The SQL stores the floor in the table before it deletes any row, so the database still refuses the tokens of
+     * the deleted rows. The stored floor is never greater than the newest token in the table. Therefore, even if the
+     * floor comes from the wrong cluster, the database does not refuse future tokens.
      */
     static final class Pruning {
         @Option(
@@ -141,7 +144,8 @@ public final class GuardCommand {
             UPDATE holdfast.fencing SET token = GREATEST(token, LEAST(FLOOR, (SELECT max(token) FROM holdfast.fencing)))
               WHERE resource = '';""";
 
-        // A locked row belongs to an open transaction, which can be frozen.
+        // Skips locked rows instead of waiting for them. Such a row belongs to an open transaction, whose client can be
+        // frozen.
         private static final String DELETE_ROWS = """
             DELETE FROM holdfast.fencing WHERE resource IN (SELECT resource FROM holdfast.fencing
               WHERE token < (SELECT token FROM holdfast.fencing WHERE resource = '') FOR UPDATE SKIP LOCKED);""";
@@ -180,7 +184,8 @@ public final class GuardCommand {
             if (pruning.isGiven && (isRemoving || !guarded.isEmpty())) {
                 throw CommandFailure.usage("--prune", "--prune applies to all tables; remove --table and --remove");
             }
-            // The pruning installs the functions first, because those of an earlier version ignore the floor.
+            // Pruning first installs the current SQL functions, because the database can still have the functions of an
+            // earlier version, which ignore the floor.
             List<String> transactions = pruning.isGiven
                     ? List.of(PostgresFence.ddl() + pruning.sql(RAISE_FLOOR), DELETE_ROWS)
                     : List.of(sql(guarded));

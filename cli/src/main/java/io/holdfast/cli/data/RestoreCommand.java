@@ -73,10 +73,11 @@ public final class RestoreCommand implements Callable<ExitCode> {
     private boolean isJoining;
 
     /**
-     * The command line.
+     * The arguments and options of one call of {@code restore}.
      *
-     * @param config empty for the node of the service, which is then stopped and started
-     * @param typed returns the command line of the user with further arguments
+     * @param config the configuration file of the node; empty to restore the node of the service, which is then stopped
+     *     and started
+     * @param typed returns the command line that the user typed, with the given arguments added
      */
     record Choices(
             Optional<Path> file,

@@ -9,14 +9,17 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A token below which no lock is held, or will be granted.
+ * A lower bound for fencing tokens: no present hold and no future grant has a token below it.
  *
- * @param reason says why it is not greater
+ * @param reason explains to the user why the floor is not higher, for example by naming the oldest held lock
  */
 record TokenFloor(long token, String reason) {
     /**
-     * Takes a lock and then lists all locks. A grant that the list misses is later than that lock, so it has a greater
-     * token. The cluster refuses the list unless the caller may read all names.
+     * Finds the floor. It acquires a temporary lock to get a new token, then lists all locks, and returns the lowest
+     * token that it has seen.
+     *
+     * <p>A hold that the list misses was granted after the temporary lock, so its token is greater. No lock is hidden
+     * by permissions, because the cluster refuses the list unless the caller may read all names.
      */
     static TokenFloor of(HoldfastClient client) throws InterruptedException {
         AtomicReference<TokenFloor> lowest;

@@ -48,8 +48,8 @@ public final class AccessCheck {
         List<String> next = new ArrayList<>();
         try {
             AccessAdmin.Caller caller = access.caller();
-            // isRequired ignores a file access.tokens that is not imported yet, so only a nameless caller proves that
-            // the cluster is open.
+            // The cluster is open only if it has also accepted this caller without a name. isRequired alone does not
+            // prove that: it is false while a file access.tokens protects the nodes but is not imported yet.
             if (caller.name().isEmpty() && !caller.isRequired() && !isLocal) {
                 messages.add(
                         "permissions are off, so a client without credentials can do all that an administrator can");

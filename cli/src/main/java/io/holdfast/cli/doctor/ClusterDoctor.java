@@ -250,7 +250,10 @@ final class ClusterDoctor {
         return problems.isEmpty() ? Optional.empty() : Optional.of(Finding.of("backups", problems, next, ""));
     }
 
-    /** {@return the problems of the whole cluster with some kinds} All nodes report the same. */
+    /**
+     * {@return one finding with the problems of the given kinds; empty if there are none} These kinds concern the whole
+     * cluster, so all nodes report the same messages, and each message is listed once.
+     */
     private static Optional<Finding> ofAllNodes(ClusterStatus status, String check, Set<String> kinds, String next) {
         List<String> problems = status.nodes().stream()
                 .flatMap(node -> node.health().troubles().stream())

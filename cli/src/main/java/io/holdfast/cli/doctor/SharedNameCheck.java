@@ -13,7 +13,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the addresses of the shared name that belong to no member. A removed host keeps a certificate for it. */
+/**
+ * Checks that the shared host name of the cluster resolves only to addresses of members. A removed host still has a
+ * certificate for that name, so clients would trust that host if the name still resolved to it.
+ */
 final class SharedNameCheck {
     private SharedNameCheck() {}
 

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds the jobs that have failed, become overdue or recovered since its last look. Used by one thread. */
+/**
+ * Finds the jobs that have failed, become overdue or recovered since the previous call of {@link #next}. Used by one
+ * thread.
+ */
 final class JobChanges {
     private final Jobs jobs;
     private final String prefix;
@@ -27,7 +30,10 @@ final class JobChanges {
         this.onlyJob = onlyJob;
     }
 
-    /** {@return the changes; at the first call, the present problems} After an exception, no change is lost. */
+    /**
+     * {@return the changes since the previous call; at the first call, the present problems} If a call throws, the next
+     * call compares with the last successful one.
+     */
     List<Line> next() throws InterruptedException {
         Map<String, JobInfo> problems = new TreeMap<>();
         jobs.list(prefix, true).stream()

@@ -120,7 +120,10 @@ public final class JobsCommand extends ClientCommand {
         return print(JobText.json(info), JobText.details(info));
     }
 
-    /** Nodes have no calendar, so this command tells them from which scheduled time on the job is watched again. */
+    /**
+     * Pauses, resumes or acknowledges a job. For a job with a cron schedule, the request also contains the next
+     * scheduled time at which a run is expected, because the nodes do not evaluate cron expressions.
+     */
     private void mute(Jobs jobs, JobInfo job) throws InterruptedException {
         Duration duration = pause == null ? Duration.ZERO : pause;
         Optional<Instant> next =
@@ -134,7 +137,10 @@ public final class JobsCommand extends ClientCommand {
         }
     }
 
-    /** Continues through an outage, and reports it like a failure, because no job is watched or runs meanwhile. */
+    /**
+     * Prints the changes of jobs until the output is closed. If the cluster does not answer, this method keeps trying
+     * and prints the outage as an event, because no job runs or is monitored during an outage.
+     */
     private ExitCode follow(JobChanges changes) throws InterruptedException {
         boolean isReachable = true;
         while (!Printer.isClosed()) {

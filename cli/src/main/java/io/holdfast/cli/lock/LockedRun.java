@@ -40,8 +40,8 @@ final class LockedRun {
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * The same for a report without a lease, or after a signal. Usually the cluster has just answered, or cannot be
-     * reached at all.
+     * How long to wait for the cluster to confirm the report of a run, if this process has no lease or was told to stop
+     * by a signal. A short wait is enough: usually the cluster has just answered, or cannot be reached at all.
      */
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
@@ -54,7 +54,7 @@ final class LockedRun {
      *
      * @param grace the time between SIGTERM and SIGKILL
      * @param linger how long the processes that the command leaves behind may continue
-     * @param job empty if the command is no job, such as that of an elected leader
+     * @param job what to record about the job; empty if the command is not a job, as with {@code holdfast elect}
      * @param isQuiet whether to leave out warnings
      */
     record Rules(
@@ -236,7 +236,7 @@ final class LockedRun {
                         rules.isQuiet()));
         int exitCode = outcome.lost().isPresent() ? ExitCode.LOST.code() : outcome.exitCode();
         if (!supervisor.hasStarted()) {
-            return new End(exitCode, JobResult.NO_LOCK, 0); // another start can have the period
+            return new End(exitCode, JobResult.NO_LOCK, 0); // NO_LOCK leaves the period free for another start
         }
         if (outcome.lost().isPresent()) {
             return new End(exitCode, JobResult.LOST_LOCK, 0);
@@ -265,7 +265,8 @@ final class LockedRun {
     }
 
     /**
-     * {@return whether the cluster has answered the report} Without it, the run counts as failed when its lease ends.
+     * Reports the end of a run, and returns whether the cluster has answered. If the report does not arrive, the
+     * cluster records the run as failed when its lease expires.
      */
     private boolean report(RunRecord record, Grant grant, End end, String errorOutput, CommandSignals signals) {
         boolean isAnswered = TimedRequests.send(

@@ -11,18 +11,22 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Takes a period of {@code --once-per} in a cluster below feature level 14, whose record knows no periods.
+ * Claims a period of {@code --once-per} in a cluster below feature level 14, where the record of a job cannot store
+ * periods.
  *
- * <p>A period is taken while a second lock with the name {@code JOB@PERIOD} is held. Its name, TTL and values are those
- * of version 0.8.0, so that hosts of both versions exclude each other. Usually a start takes it first. If failed runs
- * are repeated, a run takes it after its success, before it releases the lock of the job.
+ * <p>A period is claimed while a second lock, the marker, is held. The marker is named {@code JOB@PERIOD}. Its name,
+ * TTL and values are the same as in version 0.8.0, so that hosts of both versions exclude each other.
+ *
+ * <p>Usually a start acquires the marker before the lock of the job. With {@code --repeat-failed}, a run acquires the
+ * marker only after it has succeeded, and before it releases the lock of the job.
  */
 final class MarkerLock {
     private static final String UNFINISHED = "no result";
     private static final String SUCCEEDED = "succeeded";
     private static final String FAILED = "failed with exit code ";
 
-    // A marker lasts for one more period, within these limits, for hosts whose clocks are behind.
+    // A marker is held beyond the end of its period, so that a host whose clock is behind still finds it. This margin
+    // is the length of one period, but within these limits.
     private static final long MIN_MARGIN_SECONDS = 60;
     private static final long MAX_MARGIN_SECONDS = 86_400;
 
@@ -41,14 +45,20 @@ final class MarkerLock {
                         .plusSeconds(Math.clamp(length, MIN_MARGIN_SECONDS, MAX_MARGIN_SECONDS)));
     }
 
-    /** Is called before the request for the lock of the job. */
+    /**
+     * Acquires the marker, unless failed runs are repeated, and skips the start if another run holds the marker. Must
+     * be called before the lock of the job is requested.
+     */
     void beforeAcquire() throws InterruptedException, RunRecord.Skipped {
         if (!repeatsFailed && client.acquire(request.withValue(UNFINISHED)) instanceof Acquisition.NotGranted no) {
             throw skipped(no.holder());
         }
     }
 
-    /** Is called after the answer to that request. */
+    /**
+     * If failed runs are repeated, skips the start if another run has succeeded and holds the marker. Must be called
+     * after the request for the lock of the job has been answered.
+     */
     void afterAcquire() throws InterruptedException, RunRecord.Skipped {
         Optional<Holder> holder = repeatsFailed
                 ? client.get(request.name(), false)
@@ -59,7 +69,7 @@ final class MarkerLock {
         }
     }
 
-    /** Opens the period again, because the command has not started. */
+    /** Releases the marker if the command has not started, so that another start can run in this period. */
     void giveUp() throws InterruptedException {
         var unused = client.release(request.name(), request.owner(), OptionalLong.empty());
     }

@@ -186,7 +186,8 @@ public final class RunCommand implements Callable<Integer> {
                 leftovers.linger(),
                 Optional.of(new RunRecord.Terms(name, schedule.expected(), limit, period, schedule.repeatsFailed())),
                 isQuiet);
-        // Cron sends a mail for any output, so there is none if another host may run the command.
+        // Unless a person watches the output, print nothing for a skipped start, or for a locked one that exits with 0.
+        // Both are normal when several hosts start the job, and cron sends a mail for any output.
         boolean isSilent = isQuiet || !Printer.isWatched();
         int ifLocked = Objects.requireNonNullElse(conflictExitCode, ExitCode.NO.code());
         int ifSkipped = Objects.requireNonNullElse(conflictExitCode, ExitCode.SKIPPED.code());
@@ -219,7 +220,11 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     /**
-     * A scheduled job should outlast a short outage, but neither its lease nor its search should reach the next start.
+     * Derives the defaults of {@code --ttl} and {@code --timeout} from the period of a cron schedule. The TTL is a
+     * quarter of the period (10 s to 60 s), and the timeout is half of the period (10 s to 5 min).
+     *
+     * <p>Both should be long enough for the job to survive a short outage of the cluster, but should end before the
+     * next scheduled start.
      */
     private void useDefaultsForBatchJobs(JobStart.Period period) {
         long seconds = Duration.between(period.begin(), period.end()).toSeconds();
@@ -233,7 +238,10 @@ public final class RunCommand implements Callable<Integer> {
         }
     }
 
-    /** A start that repeats failed runs waits until its period ends, because the next start then takes its place. */
+    /**
+     * Returns how long to wait for the lock. With {@code --repeat-failed}, a start waits at most until its period ends,
+     * because the start of the next period then replaces it.
+     */
     private Duration maxWait(Optional<JobStart.Period> period) {
         if (!schedule.repeatsFailed()) {
             return wait == null ? Duration.ZERO : wait;

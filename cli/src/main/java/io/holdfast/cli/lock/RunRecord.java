@@ -112,7 +112,8 @@ final class RunRecord {
     }
 
     /**
-     * Below feature level 14, a start that repeats failed runs learns only after its wait whether one has succeeded.
+     * Skips this start if it uses a {@link MarkerLock} and another run has succeeded in its period. Below feature level
+     * 14, a start with {@code --repeat-failed} can find that out only after it has waited for the lock.
      */
     void requireOpenMarker() throws InterruptedException, Skipped {
         if (marker != null) {
@@ -138,7 +139,10 @@ final class RunRecord {
                         false);
     }
 
-    /** Two jobs under one name would hide each other's failures. Only a different schedule shows that for certain. */
+    /**
+     * Warns if this start changes the recorded schedule of the job. That can mean that two different jobs use one name,
+     * and then a success of one job hides a failure of the other.
+     */
     private void warnOfOtherSchedule(JobInfo job) {
         boolean replacesPeriods = terms.period()
                 .filter(it -> job.schedule().isEmpty()

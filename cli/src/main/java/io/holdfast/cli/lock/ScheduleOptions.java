@@ -61,7 +61,7 @@ final class ScheduleOptions {
         return cron != null;
     }
 
-    /** {@return the period of a start now, after a check of the options} */
+    /** Checks the options, and returns the period of a start at the present time; empty if the job has no periods. */
     Optional<JobStart.Period> period(Consumer<String> warnings) {
         if (cron != null && length != null) {
             throw CommandFailure.usage("once-per", "--schedule and --once-per exclude each other; leave one out");

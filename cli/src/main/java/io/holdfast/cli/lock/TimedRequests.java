@@ -20,13 +20,16 @@ final class TimedRequests {
         return hasEnded;
     }
 
-    /** {@return the same, with a longer limit that applies unless a signal tells this process to stop} */
+    /**
+     * {@return whether the requests have ended in time} Waits for up to {@code longer} in total. A signal that tells
+     * this process to stop ends the wait, but only after {@code limit} has passed. Unfinished requests are interrupted.
+     */
     static boolean send(Duration limit, Duration longer, CommandSignals signals, Requests requests) {
         Thread sending = start(requests);
         try {
             return sending.join(limit) || signals.interrupting(() -> sending.join(longer.minus(limit)));
         } catch (InterruptedException e) {
-            return false; // by that signal
+            return false; // a signal has told this process to stop
         } finally {
             sending.interrupt();
         }

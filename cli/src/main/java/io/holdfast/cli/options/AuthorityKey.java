@@ -13,17 +13,17 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * The key of a cluster's authority, as the credentials of a client. The client shows the certificate of the authority
- * itself, which the nodes accept as that of an administrator.
+ * Lets a client authenticate with the private key of the cluster's certificate authority. The client presents the
+ * authority's own certificate, and the nodes then treat the client as an administrator.
  */
 public final class AuthorityKey {
     private AuthorityKey() {}
 
     /**
-     * {@return the settings of such a client}
+     * {@return the TLS settings of a client that authenticates with the authority's key}
      *
-     * @param trusted the authorities that the client trusts, one of which has the key
-     * @param work gets a file, and must exist as long as the client
+     * @param trusted the file with the certificates of the trusted authorities; the key must belong to one of them
+     * @param work the folder into which that certificate is written; must exist as long as the client is used
      */
     public static ClientTls tls(Path trusted, Path key, Path work) {
         try {

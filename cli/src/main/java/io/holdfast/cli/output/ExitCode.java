@@ -17,7 +17,10 @@ public enum ExitCode {
     /** The software has a bug; the message asks for a report. */
     INTERNAL(70),
 
-    /** A start of a job was skipped. Few commands exit with this code, so a service manager can accept it. */
+    /**
+     * A start of a job was skipped. Other programs rarely exit with this code, so a service manager can be configured
+     * to treat it as a success without hiding failures of the job.
+     */
     SKIPPED(79),
 
     /**

@@ -115,7 +115,7 @@ public final class JobText {
         return schedule(job.schedule(), job.zone(), job.expectedEvery());
     }
 
-    /** {@return the same for the parts of a schedule, each of which can be empty} */
+    /** {@return the text of {@link #schedule(JobInfo)} for the given parts, each of which can be empty} */
     public static String schedule(String schedule, String zone, Optional<Duration> expected) {
         String text = Stream.of(
                         (schedule + " " + zone).strip(),
@@ -125,7 +125,7 @@ public final class JobText {
         return text.isEmpty() ? NONE : InvisibleCharacters.escape(text);
     }
 
-    /** {@return the state of a job, with each further fact that applies} */
+    /** {@return the state of a job, with details such as the end of its pause or the start of its present run} */
     public static String state(JobInfo job) {
         String state = EventText.words(job.state().name())
                 + job.pausedUntil().map(it -> " until " + time(it)).orElse("");

@@ -17,10 +17,16 @@ final class ErrorTail {
     private static final int MAX_BYTES = 2_048;
     private static final int BUFFER_BYTES = 65_536;
 
-    /** A server that the job has started can keep the pipe open, so silence for this long counts as its end. */
+    /**
+     * After the job has ended, {@link #finish} stops waiting if no output arrives for this long. It cannot wait until
+     * the pipe is closed, because a server that the job has started can keep the pipe open.
+     */
     private static final Duration SILENCE = Duration.ofMillis(200);
 
-    /** After the end of the job, the pipe cannot contain more of its output. */
+    /**
+     * After the job has ended, {@link #finish} waits for at most this many further bytes. A pipe holds no more than
+     * that, so any later output comes from a server that the job has started.
+     */
     private static final int MAX_PIPE_BYTES = 1 << 20;
 
     private final int writeEnd;
@@ -37,7 +43,10 @@ final class ErrorTail {
         this.copying = Thread.ofPlatform().daemon().name("holdfast-stderr").start(() -> copy(readEnd, out));
     }
 
-    /** {@return empty if the system has no pipe left; the job is more important than its record} */
+    /**
+     * {@return a tail with a new pipe; empty if the pipe cannot be created} The job then still runs, but its stderr is
+     * not recorded.
+     */
     static Optional<ErrorTail> open() {
         MemorySegment ends = Arena.ofAuto().allocate(JAVA_INT, 2);
         return Libc.call("pipe", ends.address()) == 0
@@ -58,7 +67,8 @@ final class ErrorTail {
         do {
             before = copied;
         } while (!copying.join(SILENCE) && (isWriting || copied > before) && copied < limit);
-        // An invalid byte becomes a character of three bytes.
+        // Decoding replaces each invalid byte with a character that takes three bytes in UTF-8, so the text can grow.
+        // Cut it to the limit again, at the start of a character.
         byte[] text = new String(tail, UTF_8).getBytes(UTF_8);
         int from = Math.max(0, text.length - MAX_BYTES);
         while (from < text.length && (text[from] & 0xc0) == 0x80) {

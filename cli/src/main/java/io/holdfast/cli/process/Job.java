@@ -37,8 +37,10 @@ final class Job {
     /** For this long, only servers must be left. The shell of an ending su can look like one for a moment. */
     private static final long SETTLE_NANOS = 100_000_000;
 
-    // The thread of an earlier attempt still waits for children if that attempt has left a server. It can therefore
-    // receive the end of the present command, which it finds here. Guarded by the monitor of the map.
+    // For each running command, by its pid: the listener for its end. The map is shared by all attempts, because the
+    // thread of an earlier attempt keeps waiting for children if that attempt has left a server running. That thread
+    // can then receive the exit of the present command, and must pass it to the right listener. Guarded by the monitor
+    // of the map.
     private static final Map<Integer, Consumer<Event>> COMMANDS = new HashMap<>();
 
     private final long self = ProcessHandle.current().pid();
@@ -46,7 +48,8 @@ final class Job {
     private final boolean hasOwnGroup;
     private final boolean adoptsOrphans;
 
-    // The group that the command shares with holdfast and its caller, which must not get signals; otherwise 0.
+    // The process group that the command shares with holdfast and its caller; 0 if the command has its own group. This
+    // group must never be signalled as a whole, because the signal would also reach holdfast and its caller.
     private final long callersGroup;
 
     // Written by the thread that waits for children.
@@ -117,7 +120,11 @@ final class Job {
         return members(_ -> {});
     }
 
-    /** Calls the visitor when the children of a process are known, because a signal can give them another parent. */
+    /**
+     * Finds the running processes of the job, and calls the visitor for each process. The children of a process are
+     * listed before the visitor is called, because the visitor can end the process with a signal, and its children
+     * would then get another parent.
+     */
     private List<Long> members(LongConsumer visitor) {
         Set<Long> servers = servers();
         Set<Long> seen = new LinkedHashSet<>();
@@ -192,11 +199,14 @@ final class Job {
     }
 
     /**
-     * Sends signals to all processes of the job, and returns those that still run. The known process groups get them
-     * before the search, and each other group when its first process is found, so the size of the job delays nothing.
+     * Sends signals to all processes of the job, and returns the processes that still run.
+     *
+     * <p>If this JVM adopts orphans, the known process groups are signalled before the search for processes begins.
+     * Each other group is signalled as soon as the search finds its first process. The signals therefore do not wait
+     * for the end of the search, which takes long in a large job.
      */
     List<Long> signalAll(String... signals) {
-        if (!adoptsOrphans) { // a process cannot be found after the end of its parent
+        if (!adoptsOrphans) { // search first: a process cannot be found once its parent has ended
             List<Long> members = members();
             members.forEach(member -> ProcessHandle.of(member).ifPresent(remembered::add));
             members.forEach(member -> send(member, signals));
@@ -214,7 +224,7 @@ final class Job {
             }
         };
         var unused = members(visitor);
-        return members(visitor); // the signal can have ended a parent before the first search has reached it
+        return members(visitor); // search again, for children whose parent ended during the first search
     }
 
     private static void send(long target, String... signals) {
@@ -223,7 +233,10 @@ final class Job {
         }
     }
 
-    /** Another program can get the id of a group that has ended. */
+    /**
+     * Forgets the process groups that no longer exist. Their ids must not be signalled again, because the system can
+     * give such an id to another program.
+     */
     private void forgetEndedGroups() {
         groups.removeIf(group -> Libc.call("kill", -group, 0) != 0);
     }

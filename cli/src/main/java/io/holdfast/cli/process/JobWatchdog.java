@@ -115,7 +115,11 @@ public final class JobWatchdog {
         return hasTerminal;
     }
 
-    /** This JVM leaves the session of the terminal at the first start, so later attempts get its signals passed on. */
+    /**
+     * Treats further attempts of the command as if there were no terminal. This JVM leaves the terminal's session when
+     * it starts the first attempt. A later attempt therefore does not receive signals such as Ctrl-C from the terminal,
+     * and {@code holdfast} must pass them on.
+     */
     void leaveTerminal() {
         hasTerminal = false;
     }

@@ -58,7 +58,7 @@ final class Spawn {
      * Starts a command as a child of this JVM.
      *
      * @param variables are added to the environment; an empty value removes a variable
-     * @param errors gets its stderr, if present
+     * @param errors if present, receives the stderr of the command
      * @param hasOwnGroup whether it leads a new process group, and on Linux a new session
      * @return its pid
      */

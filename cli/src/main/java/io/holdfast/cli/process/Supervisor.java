@@ -81,9 +81,10 @@ public final class Supervisor implements AutoCloseable {
      * What to run.
      *
      * @param words the program and its arguments
-     * @param endsCommandLine whether these are the last words of the command line, which has their original bytes
+     * @param endsCommandLine whether the words are the last arguments of {@code holdfast} itself. If so, their original
+     *     bytes can be taken from its command line
      * @param retries how often the command is repeated if it fails
-     * @param keepsErrors whether to keep the end of its stderr
+     * @param keepsErrors whether to keep the end of the command's stderr
      */
     public record Work(List<String> words, boolean endsCommandLine, int retries, boolean keepsErrors) {
         /** Copies the list. */
@@ -91,7 +92,7 @@ public final class Supervisor implements AutoCloseable {
             words = List.copyOf(words);
         }
 
-        /** {@return one attempt of the command at the end of the command line} */
+        /** {@return work without retries, for words that are the last arguments of {@code holdfast} itself} */
         public static Work of(List<String> words) {
             return new Work(words, true, 0, false);
         }
@@ -283,7 +284,10 @@ public final class Supervisor implements AutoCloseable {
         }
     }
 
-    /** {@return false if this process is told to stop before a time, or the lock is lost} */
+    /**
+     * Waits until the time of the next attempt. Returns false if this process is told to stop, or the lock is lost,
+     * before that time.
+     */
     private boolean awaitRetry(long time) throws InterruptedException {
         while (true) {
             switch (events.poll(time - clock.now(), TimeUnit.NANOSECONDS)) {

@@ -71,14 +71,20 @@ final class CronFields {
         weekdays.set(SUNDAY, weekdays.get(0) || weekdays.get(SUNDAY));
     }
 
-    /** In cron, a step such as 24 hours matches only the first value of its field. The library refuses it. */
+    /**
+     * Replaces a step that exceeds the highest value of its field with the first value of that field. For example,
+     * "every 24 hours" becomes hour 0. Cron reads such a step in this way, but the library refuses it.
+     */
     private static String withoutLongStep(String field, int least, int most) {
         return field.matches("\\*/\\d{1,9}") && Integer.parseInt(field.substring(2)) > most
                 ? Integer.toString(least)
                 : field;
     }
 
-    /** The library's own definition for Unix turns 7 into 0, and therefore refuses the range 5-7. */
+    /**
+     * Creates a parser for the five fields of a crontab. The library's own definition for Unix is not used, because it
+     * turns weekday 7 into 0, and therefore refuses the range 5-7.
+     */
     private static CronParser parser() {
         return new CronParser(CronDefinitionBuilder.defineCron()
                 .withMinutes()
@@ -141,7 +147,10 @@ final class CronFields {
         return String.join(" ", words);
     }
 
-    /** If both fields for days are restricted, one of them must match. A field that begins with a star is not. */
+    /**
+     * Returns whether the expression matches a date. If the day of the month or the day of the week begins with a star,
+     * both fields must match. Otherwise one of them is enough: {@code 0 0 13 * 5} matches each 13th and each Friday.
+     */
     boolean matches(LocalDate date) {
         boolean isDay = days.get(date.getDayOfMonth());
         boolean isWeekday = weekdays.get(date.getDayOfWeek().getValue());

@@ -23,12 +23,18 @@ import java.util.stream.Stream;
  * time, and at the first occurrence if they repeat it. A job whose minute or hour begins with a star follows the clock.
  */
 public final class CronSchedule {
-    /** A central scheduler, such as that of Kubernetes, can start a job before the clock of its host shows the time. */
+    /**
+     * A start that is up to this much before a scheduled time belongs to that time. A central scheduler, such as that
+     * of Kubernetes, can start a job while the clock of the job's host is still slightly behind.
+     */
     static final Duration MAX_EARLY = Duration.ofSeconds(10);
 
     private static final Duration MAX_USUAL_GRACE = Duration.ofHours(1);
 
-    /** 29 February falls on each day of the week within 40 years. */
+    /**
+     * How many days are searched for a match. This covers the rarest schedule, 29 February on a given day of the week,
+     * which occurs at least once in 40 years.
+     */
     private static final int MAX_DAYS = 41 * 366;
 
     private final CronFields fields;
@@ -61,8 +67,8 @@ public final class CronSchedule {
     }
 
     /**
-     * Refuses a start whose crontab names another zone than that of this process. Only some versions of cron obey that
-     * variable, so neither zone is certain.
+     * Refuses a start if {@code CRON_TZ} names another time zone than that of this process. Only some versions of cron
+     * obey {@code CRON_TZ}, so it is then unknown which of the two zones the schedule uses.
      *
      * @param variable the value of {@code CRON_TZ}; empty if it is not set
      * @throws CommandFailure if the zones differ
@@ -87,7 +93,7 @@ public final class CronSchedule {
                     .filter(it -> !it.isEmpty())
                     .map(it -> new CronSchedule(new CronFields(job.schedule()), ZoneId.of(it)));
         } catch (IllegalArgumentException | DateTimeException e) {
-            return Optional.empty(); // another scheduler has written it
+            return Optional.empty(); // another scheduler has recorded a schedule in its own format
         }
     }
 

@@ -21,7 +21,11 @@ public record FixedPeriods(Duration length, ZoneId zone) {
     private static final Duration SHORTEST_MONTH = Duration.ofDays(28);
     private static final long HOUR_SECONDS = 3_600;
 
-    /** A job can be scheduled just before the end of a period, and a host can be this late for it. */
+    /**
+     * The upper limit of the tolerance, which is otherwise a tenth of the period. A start is skipped if a run of
+     * another host began within the tolerance, even in another period. Without this rule, a job that is scheduled just
+     * before the end of a period would run twice if one host started it late.
+     */
     private static final Duration MAX_TOLERANCE = Duration.ofMinutes(5);
 
     /** Refuses a length that is not whole seconds, 1 s to 31 days. */
@@ -34,9 +38,8 @@ public record FixedPeriods(Duration length, ZoneId zone) {
 
     /** {@return the period of a start} */
     public JobStart.Period periodAt(Instant now) {
-        // Long periods follow the local time, as cron does, so that a day of 23 hours is a period too. Short ones
-        // follow
-        // UTC, because a local hour can occur twice.
+        // Periods of more than an hour follow the local time, as cron does, so a day of 23 hours is one period too.
+        // Shorter periods follow UTC, because a local hour occurs twice when the clocks are set back.
         long seconds = length.toSeconds();
         boolean isLocal = seconds > HOUR_SECONDS;
         ZoneId clock = isLocal ? zone : ZoneOffset.UTC;
@@ -70,7 +73,10 @@ public record FixedPeriods(Duration length, ZoneId zone) {
         return Duration.ofMillis(Math.min(length.toMillis() / 10, most.toMillis()));
     }
 
-    /** Version 0.8.0 writes a length in this way, as a part of the name of a lock. */
+    /**
+     * Returns the length as text, such as {@code 90m}. The format must stay that of version 0.8.0, because the text is
+     * part of the name of the marker lock, which hosts of both versions use to exclude each other.
+     */
     private String text() {
         long seconds = length.toSeconds();
         if (seconds % 86_400 == 0) {

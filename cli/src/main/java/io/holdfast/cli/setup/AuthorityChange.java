@@ -19,11 +19,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Changes the authority of a cluster in three steps. The hosts must install their files after each one. Everybody
- * trusts both authorities for a while, so no request fails.
+ * Replaces the certificate authority of a cluster in three steps. After each step, the hosts must install their new
+ * files. Nodes and clients trust both authorities during the change, so no request fails.
  *
- * <p>The folder {@code new-tls} shows the next step: it is missing before the first, has the new key before the second,
- * and has only the new certificate before the third. An interrupted step can be repeated.
+ * <p>The folder {@code new-tls} shows which step comes next. Before the first step, the folder does not exist. Before
+ * the second, it contains the key and the certificate of the new authority. Before the third, it contains only the
+ * certificate. An interrupted step can be repeated.
  */
 final class AuthorityChange {
     private static final String CERTIFICATE = "ca.pem";
@@ -104,7 +105,10 @@ final class AuthorityChange {
         return Step.TRUST_ONLY_NEW;
     }
 
-    /** Each new certificate has the names of the old one, also the shared name. */
+    /**
+     * Gives each host a new key, and a certificate from the new authority. The new certificate has the same host names
+     * as the old one, including the shared name.
+     */
     private void replaceCertificates(List<ServerConfig> configs) throws IOException {
         Map<String, List<String>> hosts = new LinkedHashMap<>();
         for (ServerConfig config : configs) {
@@ -126,7 +130,10 @@ final class AuthorityChange {
         Files.move(next.resolve(KEY), tls.resolve(KEY), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Requires that each node serves a client that trusts some authorities, and has only the key of the new one. */
+    /**
+     * Checks that all hosts have installed the files of a step. Each node must serve a client that trusts the
+     * authorities in {@code trusted}, and whose only credential is the key of the new authority.
+     */
     private static void requireAccepted(ServerConfig config, Path trusted, Path key, int step) throws IOException {
         try (TemporaryFolder work = TemporaryFolder.create("authority");
                 HoldfastClient client = FolderCluster.builder(config)

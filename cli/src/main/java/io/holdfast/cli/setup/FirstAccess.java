@@ -20,13 +20,17 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The file that the configurations name in {@code access.tokens}. A new cluster imports it once, as the principals
- * {@code operator} and {@code monitoring}, whose hashes it has. It changes nothing in a cluster that has begun.
+ * Maintains the file that the configurations name in {@code access.tokens}. The file contains the hashes of the tokens
+ * of the principals {@code operator} and {@code monitoring}. A new cluster imports the file once. After that, changes
+ * to the file have no effect on the cluster.
  */
 final class FirstAccess {
     static final String FILE = "first-access";
 
-    /** The name of that file in a folder of 0.8.0 or from an installation by hand, where it can have tokens. */
+    /**
+     * The name of the {@code access.tokens} file in a folder that version 0.8.0 or the operator has created. Such a
+     * file can contain tokens in clear text.
+     */
     private static final String OWN_FILE = "access-tokens";
 
     private final Path folder;
@@ -41,10 +45,10 @@ final class FirstAccess {
     }
 
     /**
-     * Completes the files.
+     * Creates the first tokens of a new cluster, and updates the {@code access.tokens} file.
      *
      * @param ofMonitoring the file with the token of Prometheus, if the nodes have an HTTP port
-     * @return what hosts get in place of the files with these names
+     * @return contents by file name, which the hosts get instead of the files of that name in the folder
      */
     Map<String, byte[]> update(List<ServerConfig> configs, Optional<Path> ofMonitoring, boolean isNewCluster)
             throws IOException {
@@ -73,7 +77,11 @@ final class FirstAccess {
         }
     }
 
-    /** Follows the tokens in the folder, so that another new cluster from these files accepts no revoked one. */
+    /**
+     * Writes the file with the hashes of the tokens that are in the folder now. The file is rewritten at each update,
+     * so that a new cluster that is later created from this folder does not accept a token that has since been
+     * replaced.
+     */
     private void write(Optional<Path> ofMonitoring, boolean isNewCluster, boolean nodesNeedToken) throws IOException {
         if (isNewCluster) {
             for (Path file : Stream.concat(Stream.of(ofOperator()), ofMonitoring.stream())
@@ -97,7 +105,10 @@ final class FirstAccess {
         }
     }
 
-    /** While certificates do not identify the members, they show each other a token that is written out. */
+    /**
+     * Returns the lines with the token by which the nodes authenticate to each other. They need this token, in clear
+     * text, unless {@code tls.raft} is {@code required}. An existing token is kept.
+     */
     private String tokenOfNodes() throws IOException {
         Path file = folder.resolve(FILE);
         List<String> written = Files.exists(file) ? tokensIn(file) : List.of();
@@ -109,7 +120,10 @@ final class FirstAccess {
         return Files.exists(file) ? tokensIn(file).stream().findFirst().map(AccessTokens::hash) : Optional.empty();
     }
 
-    /** {@return the file that the hosts have had} Nodes of 0.8.0 would withdraw each token that it loses. */
+    /**
+     * {@return the content of {@code access-tokens} that the hosts already have} The content must not change, because a
+     * node of version 0.8.0 withdraws each token that disappears from its file.
+     */
     private byte[] ownFileForHosts() throws IOException {
         Path own = folder.resolve(OWN_FILE);
         Path ofHosts = folder.resolve(OWN_FILE + ".hosts");
@@ -129,7 +143,7 @@ final class FirstAccess {
         return AccessTokens.in(file).content().administrators();
     }
 
-    /** {@return the tokens that are written out in a file} */
+    /** {@return the tokens that a file contains in clear text} */
     static List<String> tokensIn(Path file) throws IOException {
         return AccessTokenLines.read(file).stream()
                 .filter(it -> !it.isEmpty() && !it.contains(" "))

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The running cluster of an operator's folder. It records the members that {@code holdfast init} adds and removes. */
+/** Tells the running cluster of an operator's folder which members {@code holdfast init} adds and removes. */
 final class FolderCluster {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -32,7 +32,10 @@ final class FolderCluster {
         this.config = config;
     }
 
-    /** Removes members, unless they are gone already. It also shows that the cluster answers. */
+    /**
+     * Removes members from the cluster, and ignores those that it no longer has. Even with an empty list, this method
+     * fails unless the cluster has a leader and accepts the operator as an administrator.
+     */
     void remove(List<ServerConfig> gone) throws InterruptedException {
         String advice = ". To change only the files, as for a cluster that has never served, add --files-only";
         if (new RunningMembers(config).areAllStopped()) {
@@ -62,7 +65,7 @@ final class FolderCluster {
         }
     }
 
-    /** Lets the cluster add a member when its node runs. A repetition changes nothing. */
+    /** Invites a member, which the cluster then adds as soon as its node runs. Repeating the call changes nothing. */
     void invite(MemberConfig member, String key) throws InterruptedException {
         try (HoldfastClient client = client()) {
             client.admin()

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Writes what follows from the operator's folder: the file for each host, the operator's variables, and the job that
- * fetches backups.
+ * Writes the files that are derived from the operator's folder: the file for each host, the operator's variables, and
+ * the script that fetches backups.
  */
 record FolderPacking(Path folder, Path tls) {
     static Path hostFile(Path folder, ServerConfig config) {

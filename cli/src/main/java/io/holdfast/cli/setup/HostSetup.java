@@ -46,7 +46,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks the file of a host, installs it, and starts the node. A refused file changes no configuration. */
+/**
+ * Checks the file of a host, installs it, and starts the node. If a check fails, the configuration of the host stays
+ * unchanged.
+ */
 final class HostSetup {
     /** A node can start in spite of a problem that these checks find. Other hosts may not run yet. */
     private static final Set<String> ONLY_WARNINGS =
@@ -192,7 +195,10 @@ final class HostSetup {
         return SavedMembership.read(node.data()).equals(Optional.of(SavedMembership.REMOVED));
     }
 
-    /** {@return the old node, if it was removed, and this host returns as a new member} */
+    /**
+     * {@return the previous configuration of this host, if it has another node id than the new one} That is the case if
+     * the host was removed from the cluster and now returns as a new member.
+     */
     private static Optional<ServerConfig> formerMember(Optional<ServerConfig> before, ServerConfig after) {
         return before.filter(it -> !it.node().equals(after.node()));
     }

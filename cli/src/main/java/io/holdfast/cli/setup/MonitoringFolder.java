@@ -33,8 +33,8 @@ final class MonitoringFolder {
     }
 
     /**
-     * {@return the file for the token of Prometheus; empty if no node has an HTTP port, in which case nothing is
-     * written}
+     * Updates the files for Prometheus, and returns the path for its access token. If no node has an HTTP port, writes
+     * nothing and returns empty.
      */
     Optional<Path> update(List<ServerConfig> configs) throws IOException {
         List<String> targets = configs.stream()

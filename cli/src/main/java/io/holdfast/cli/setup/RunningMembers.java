@@ -91,7 +91,11 @@ final class RunningMembers {
         return nodes.stream().noneMatch(it -> hasTrouble(it, "NO_ANSWER"));
     }
 
-    /** {@return a new client with the certificate of the node} If that is no proof, it also has its first token. */
+    /**
+     * {@return a new client that authenticates with the certificate of the node} Unless {@code tls.raft} is
+     * {@code required}, that certificate does not identify a member, so the client also sends the first clear-text
+     * token of {@code access.tokens}.
+     */
     HoldfastClient client() throws IOException {
         ClientBuilder client = builder();
         Optional<Path> tokens = config.get(ConfigKeys.ACCESS_TOKENS);

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Waits until a running node serves or depends on other hosts. */
+/** Waits until a running node serves clients, or until it is clear that the node is waiting for other hosts. */
 final class StartWatch {
     private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -85,7 +85,10 @@ final class StartWatch {
                         + "\nRun 'holdfast doctor' on your own machine.");
     }
 
-    /** The members answer a new host when the cluster has invited its key. */
+    /**
+     * Returns the report for a node whose state this command has no permission to read. That is expected on a new host:
+     * the members accept its certificate only after {@code holdfast init --add} has invited its key.
+     */
     private NodeReport withoutAccess() {
         return report(
                 NodeReport.State.WAITING,

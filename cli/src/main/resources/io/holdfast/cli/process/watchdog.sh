@@ -115,8 +115,9 @@ outlive_java() {
   done
 }
 
-# stop_job SIGNAL: signals the known process groups first, and each other one when the search finds its first process. The
-# size of the job therefore delays nothing. The second search finds the children of parents that the signal has ended.
+# stop_job SIGNAL: signals all processes of the job. The known process groups are signalled first, and each other group
+# as soon as the search finds its first process, so a long search in a large job does not delay the signal. The second
+# search finds the children whose parent the signal has ended.
 stop_job() {
   sending=$1 singles=yes
   [ -z "$groups" ] || send $groups
@@ -129,13 +130,14 @@ stop_job() {
   sending=''
 }
 
-# A stopped process handles SIGTERM only when it continues.
+# Sends the signal, followed by SIGCONT unless it is SIGKILL: a stopped process handles SIGTERM only after it continues.
 send() {
   kill -s "$sending" -- "$@"
   [ "$sending" = KILL ] || kill -s CONT -- "$@"
 }
 
-# A long search must not delay SIGKILL.
+# Sends SIGKILL to the known groups if that becomes due during a search, so that a long search does not delay it. The
+# clock is checked at every 64th process.
 keep_deadline() {
   [ $((++seen % 64)) = 0 ] && [ -n "$kill_at" ] && [ -n "$is_stopping" ] && look_at_clock && [ "$now" -ge "$kill_at" ] || return
   [ -z "$groups" ] || kill -s KILL -- $groups
@@ -181,7 +183,8 @@ add_descendants() {
 
 add_listed() {
   local pid first=''
-  # Among very many children, those of groups without a signal come first. grep finds them much faster than this loop.
+  # With more than 64 children, first visit those whose process group has not been signalled yet. grep finds them much
+  # faster than the loop below would.
   if [ -n "$sending" ] && [ $# -gt 64 ]; then
     first=$(cd /proc && grep -sLE "\) . [0-9]+ ($own_group${groups// -/|}) " "${@/%//stat}")
   fi
@@ -191,7 +194,8 @@ add_listed() {
       [[ " $servers " != *" $session "* ]] || continue
       members+=" $pid"
       if [ -n "$sending" ] && [[ $group == "$own_group" || $group == hidden ]]; then
-        # At a terminal, the job shares the group of this script. Its children are listed before the signal can end it.
+        # At a terminal, the job shares the process group of this script, so each process is signalled separately. List
+        # the children of the process first, because the signal can end it.
         list_children "$pid"
         [ -z "$singles" ] || send "$pid"
         add_listed $children
