@@ -21,7 +21,8 @@ function signOut() {
 
 if (location.hash === SIGN_OUT) signOut()
 
-// Back can show a page again without loading it, with all that it had read before the token was removed.
+// Reload a page that the Back button restores from the browser's cache, if the tab has no token. The page would
+// otherwise still show the data that it read before the token was removed.
 addEventListener('pageshow', event => event.persisted && !hasAccessToken() && location.reload())
 
 /** @param askForToken shows the form */
@@ -34,7 +35,10 @@ export function account(askForToken) {
   ]
 }
 
-/** The browser keeps a token for each node. A tab that moves to another console signs out here, so that none stays behind. */
+/**
+ * A link to the console of another node. Following it in the same tab signs out at this node, because the browser keeps
+ * a separate token for each node, and this node's token would otherwise stay in the tab.
+ */
 export const consoleLink = (nodeId, text) => h('a', {
   href: consoleOf(nodeId),
   onclick: event => { if (!(event.ctrlKey || event.metaKey || event.shiftKey)) forgetAccessToken() },
@@ -42,7 +46,10 @@ export const consoleLink = (nodeId, text) => h('a', {
 
 const OTHER_CONSOLES = 'holdfast-other-consoles'
 
-/** After a sign-out, the cluster no longer names its members. */
+/**
+ * Saves the sign-out links of the other consoles while the user is signed in. They are shown after a sign-out, when the
+ * cluster no longer tells this page its members.
+ */
 cluster.addEventListener('change', () => {
   const others = cluster.members.map(it => it.member.nodeId).filter(id => id !== cluster.own && consoleOf(id))
   if (hasAccessToken() && others.length > 0) {

@@ -35,7 +35,7 @@ export function relatedJobs(title, filter, all) {
   const note = () => {
     if (performance.now() - askedAt > KEPT_MS) {
       askedAt = performance.now()
-      // A node of the last release ignores the filter, and sends no total.
+      // Discard an answer without a total: it can come from a node of an older version, which ignores the filter.
       worstJobs(filter).then(it => { found = it.total ? it : {} }, () => { found = {} })
     }
     return jobsNote(title, found, all)

@@ -114,7 +114,10 @@ function allJobs(root, firstText, firstRows) {
   }
 }
 
-/** The node sorts all jobs. One that changes its state between two pages can occur twice. */
+/**
+ * Reads the jobs page by page, worst state first. A job whose state changes between two requests can appear on both
+ * pages, so the jobs are collected by name.
+ */
 async function readJobs(contains, rows, signal) {
   const found = new Map()
   let page = { more: true, jobs: [] }
@@ -146,7 +149,8 @@ function oneJob(root, name) {
   return live(root, 1900, signal => get('/v1/job', { name }, { signal }), ({ job }) => [
     h('div', { class: 'toolbar' }, h('h1', { class: 'lock-name' }, h('bdi', null, visible(name))), job && state(job),
       h('div', { class: 'choice' }, h('a', { href: lockLink(job?.lock || name) }, 'Its lock'),
-        // For a missed time, only the command can calculate from when the job is watched again.
+        // An overdue job cannot be acknowledged here. That needs its next scheduled time, which only the command
+        // `holdfast jobs` can calculate.
         canChange(job) && job.state === 'FAILED' && !job.isOverdue && h('button', { onclick: () => acknowledge(name) }, 'Acknowledge…'),
         canChange(job) && h('button', { onclick: () => forget(job) }, 'Forget…'))),
     !job && empty('No job with this name is recorded.'),

@@ -153,7 +153,10 @@ async function sessionText(name, hold) {
   }
 }
 
-/** A field limits only the number of characters, and accepts spaces as a text. */
+/**
+ * Throws if a text is blank, or too long in UTF-8. An input field cannot check that: it counts characters instead of
+ * bytes, and accepts a text that has only spaces.
+ */
 function checkText(what, text, mostBytes) {
   const bytes = new TextEncoder().encode(text.trim()).length
   if (bytes === 0) throw new Error(`${what} has only spaces`)

@@ -90,13 +90,14 @@ async function close(sessionId) {
 }
 
 /**
- * Revokes the holds of a session, because the history would otherwise say that the holder has released them. An answer has
- * only the first holds. One that is not revoked ends with the session.
+ * Revokes the holds of a session before it is closed, because the history would otherwise say that the holder has
+ * released them. An answer lists only the first holds of a session, so they are revoked in batches. A hold that is not
+ * revoked here still ends when the session is closed.
  */
 async function revokeAll(sessionId, firstHolds, count) {
   const revoke = ({ name, token }) =>
     post('/v1/lock/revoke', { name, ifToken: token, graceMs: '0', reason: 'its session was closed in the console', by: callerName() })
-  // The count ends the loop, also if the client acquires further locks.
+  // Stop after `count` holds, so that the loop ends even if the client keeps acquiring locks.
   for (let holds = firstHolds, left = count; holds.length > 0 && left > 0;) {
     await Promise.allSettled(holds.map(revoke))
     left -= holds.length

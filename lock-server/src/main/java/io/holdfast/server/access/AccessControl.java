@@ -197,7 +197,11 @@ public final class AccessControl {
                 : commonName(tls);
     }
 
-    /** Recognizes the holder of the authority's key, and the host of a member or of an invited node. */
+    /**
+     * Identifies a caller by a certificate that {@code tls.ca} has signed. The caller can be the holder of the
+     * authority's own key, the host of a member, or the host of an invited node. Returns empty for any other
+     * certificate.
+     */
     private Optional<Caller> byHostCertificate(ShownCertificate shown, AccessPolicy now) {
         if (shown.isAuthority()) {
             return Optional.of(Caller.AUTHORITY);
@@ -247,7 +251,7 @@ public final class AccessControl {
                         + " another node");
     }
 
-    /** {@return the rest of a sentence about a token that is refused} */
+    /** {@return why a token is refused, as the end of an error message, such as "is not valid"} */
     private String whyRefused(String token, AccessPolicy now) {
         ByteString hash = hash(token);
         Optional<Instant> end = now.expiredOn(hash);
@@ -377,7 +381,10 @@ public final class AccessControl {
         });
     }
 
-    /** {@return the token by which the nodes recognize each other until they have a secret in their state} */
+    /**
+     * {@return the token that this node sends to other nodes; empty once the cluster has imported the token file} After
+     * the import, the nodes use the secret in the replicated state.
+     */
     Optional<String> ownToken() {
         return tokens.filter(_ -> !policy.cluster().isImported()).flatMap(AccessTokens::own);
     }
@@ -387,7 +394,7 @@ public final class AccessControl {
         return logins.unreachableIssuers();
     }
 
-    /** {@return how many imported tokens the file of this node has lost, although they are still valid} */
+    /** {@return how many imported tokens are still valid, although they were deleted from this node's token file} */
     public int tokensLeftInState() {
         ClusterRecords records = policy.cluster();
         return (int) tokenFile().filter(_ -> records.isImported()).stream()

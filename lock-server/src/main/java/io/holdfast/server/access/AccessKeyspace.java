@@ -102,7 +102,10 @@ public final class AccessKeyspace implements HostedKeyspace {
     /** The last word of the settings if ids are bound. Older versions have no such word. */
     private static final String BOUND = "bound";
 
-    /** The record with the {@link RestoreProgress} of 0.8.0. */
+    /**
+     * The id of the record with the {@link RestoreProgress}. Only a cluster that version 0.8.0 has restored has this
+     * record.
+     */
     private static final String RESTORE = "restore";
 
     /** The first word of a command with an {@link AccessReport}. Other commands begin with a number. */
@@ -177,7 +180,10 @@ public final class AccessKeyspace implements HostedKeyspace {
         return new Bytes(wallTimeMillis + " " + secret + " " + text(change.toByteString()));
     }
 
-    /** {@return the command for a report, whose principals must be readable} Otherwise like {@link #encode}. */
+    /**
+     * {@return the command that applies a report} The caller must have checked that the encoded principals in the
+     * report can be parsed. The time and the secret are as in {@link #encode}.
+     */
     public static Command report(AccessReport report, long wallTimeMillis, String secret) {
         return new Command.OnKeyspace(
                 TYPE.id(),
@@ -185,14 +191,17 @@ public final class AccessKeyspace implements HostedKeyspace {
                         + text(report.toByteString())));
     }
 
-    /** {@return the command that ends the suspension of all principals} Otherwise like {@link #encode}. */
+    /** {@return the command that ends the suspension of all principals} The parameters are as in {@link #encode}. */
     public static Command resume(long wallTimeMillis, String secret) {
         ChangeAccessRequest change =
                 ChangeAccessRequest.newBuilder().setResume(true).build();
         return new Command.OnKeyspace(TYPE.id(), encode(change, wallTimeMillis, secret));
     }
 
-    /** {@return what a report withdraws before the removal of a member} */
+    /**
+     * {@return the entry that marks a member as being removed} The leader reports this entry as withdrawn before Raft
+     * removes the member.
+     */
     public static String markOfMember(String nodeId) {
         return StoredTimes.MEMBER + nodeId;
     }
@@ -430,7 +439,13 @@ public final class AccessKeyspace implements HostedKeyspace {
         policy = newPolicy();
     }
 
-    /** Each principal has one token. One that the state knows stays as it is, and no name is taken over. */
+    /**
+     * Imports the principals of the file {@code access.tokens}, each of which has exactly one token, and then requires
+     * credentials from all clients.
+     *
+     * <p>A principal is skipped if its token was withdrawn or already belongs to a principal. If its name is already in
+     * use, it is imported as {@code imported-} followed by the start of the token's hash.
+     */
     private void importTokens(List<ByteString> encoded, long now) {
         for (ByteString it : encoded) {
             Principal.Builder principal = parse(Principal.parser(), text(it)).toBuilder();
@@ -463,7 +478,10 @@ public final class AccessKeyspace implements HostedKeyspace {
         return "";
     }
 
-    /** No limit applies, because this is the way back for an operator who is locked out. */
+    /**
+     * Creates or replaces a principal, with all permissions and one token. The usual limits on principals do not apply,
+     * because an operator who is locked out must always be able to regain access.
+     */
     private String recover(String name, ByteString sha256, long now) {
         if (!policy.ownerOf(sha256).orElse(name).equals(name)) {
             return "INVALID_FIELD the access token belongs to another principal";
@@ -479,8 +497,9 @@ public final class AccessKeyspace implements HostedKeyspace {
     }
 
     /**
-     * Replays a restore of 0.8.0. The newest state of a host replaces that of the backup. What any host knows as
-     * removed stays removed.
+     * Applies a restore report, which occurs only in log entries that version 0.8.0 has written. If the reporting host
+     * had newer principals than the cluster knows, they replace those of the backup. The withdrawn tokens and removed
+     * hosts in the report are recorded in any case.
      */
     private void takeRestore(RestoreReport report, long now) {
         if (restore.getIndex() < report.getIndex()) {

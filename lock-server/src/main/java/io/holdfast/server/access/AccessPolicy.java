@@ -39,7 +39,10 @@ public final class AccessPolicy {
     private final NavigableMap<Long, List<PrincipalToken>> byEnd;
 
     private final Map<String, LeaseRights> rights = new ConcurrentHashMap<>();
-    /** The names of the suspended principals by the hashes of their tokens. The other maps lack them. */
+    /**
+     * The names of the suspended principals, by the hashes of their tokens. Suspended principals and their tokens are
+     * left out of the other maps, so they cannot authenticate.
+     */
     private final Map<ByteString, String> suspendedTokens;
 
     private final Bindings logins;
@@ -157,7 +160,7 @@ public final class AccessPolicy {
         return Collections.unmodifiableSet(suspended);
     }
 
-    /** {@return the tokens of OpenID providers that stand for principals} */
+    /** {@return the bindings that map tokens of OpenID providers to principals} */
     Bindings logins() {
         return logins;
     }

@@ -33,13 +33,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code access.tokens}, which a cluster imports once as its first principals. Until then, its tokens are
- * valid at this node. Reads the file again when it has changed. Thread safe.
+ * The file {@code access.tokens}, from which a cluster imports its first principals, once. Until that import, this node
+ * accepts the tokens in the file directly. The file is read again when it has changed. Thread safe.
  *
- * <p>A line has the token of an administrator, or {@code sha256 HASH} for a token that the host cannot use itself.
- * {@code principal NAME PERMISSION HASH} also names the principal, and its permission: {@code admin} or {@code none}.
- * Files of 0.8.0 also have the lines {@code metrics HASH}, {@code withdrawn HASH}, {@code host ID KEY} and
- * {@code removed ID KEY}.
+ * <p>A line contains the token of an administrator in clear text, or {@code sha256 HASH} with only its hash, so that
+ * the host cannot use the token itself. The line {@code principal NAME PERMISSION HASH} also gives the name of the
+ * principal and its permission, which is {@code admin} or {@code none}. Files of version 0.8.0 can also contain the
+ * lines {@code metrics HASH}, {@code withdrawn HASH}, {@code host ID KEY} and {@code removed ID KEY}.
  */
 public final class AccessTokens {
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
@@ -60,7 +60,7 @@ public final class AccessTokens {
     /**
      * The content of the file.
      *
-     * @param tokens the tokens that are written out
+     * @param tokens the tokens that the file contains in clear text
      * @param principals a principal for each valid token, by the hash of that token
      * @param withdrawn the hashes of tokens that must never work again
      * @param hostKeys the ids of present and former members by their keys
@@ -80,8 +80,9 @@ public final class AccessTokens {
         }
 
         /**
-         * {@return the report that imports this content} It withdraws the key of each host that is no member any more,
-         * because a cluster below feature level 14 knows no keys when it removes a member.
+         * {@return the report that imports this content} The report also withdraws the key of each listed host that is
+         * no longer a member. A cluster below feature level 14 stores no keys, so it could not withdraw them when it
+         * removed those members.
          *
          * @param isMember tells by its id whether a node is still a member, whose key must then stay valid
          */
@@ -112,7 +113,7 @@ public final class AccessTokens {
         return new AccessTokens(file);
     }
 
-    /** {@return the first token that is written out, which this node sends to the others before the import} */
+    /** {@return the first token in clear text, which this node sends to other nodes until the file is imported} */
     Optional<String> own() {
         return content().tokens().stream().findFirst();
     }
@@ -192,7 +193,11 @@ public final class AccessTokens {
         return new Content(changed, List.copyOf(tokens), principals, withdrawn, hostKeys);
     }
 
-    /** A client certificate names a principal, so a name that the file does not state is one that nobody can expect. */
+    /**
+     * Creates the principal for a token that has no name in the file. The name ends with the start of the token's hash.
+     * A plain name such as {@code admin} would be unsafe, because a client certificate with that common name would get
+     * the principal's permissions.
+     */
     private static Principal unnamed(String kind, String permission, String hash) {
         return principal(kind + "-" + hash.substring(0, ID_DIGITS), permission, hash);
     }

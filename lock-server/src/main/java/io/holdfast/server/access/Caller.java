@@ -28,7 +28,10 @@ public record Caller(String name, List<AccessRule> rules, boolean isForwarded) {
     /** A request that proves with its TLS handshake that its sender has the key of {@code tls.ca}. */
     static final Caller AUTHORITY = new Caller("(authority)", EVERYTHING, false);
 
-    /** {@code holdfast setup} on the host of a member or of an invited node. It can only see the state of the nodes. */
+    /**
+     * A request with the certificate of a member's or an invited node's host, as {@code holdfast setup} sends it. This
+     * caller can only read the state of the nodes.
+     */
     static final Caller HOST = new Caller("(host)", List.of(), false);
 
     /** A request with an administrator's token from the file {@code access.tokens}, before its import. */

@@ -89,7 +89,11 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
         return caller;
     }
 
-    /** A token of a provider or from the file can end without a change of the policy. */
+    /**
+     * Returns whether the caller must be checked again. That is the case after a change of the policy. It is always the
+     * case for a token of an OpenID provider or from {@code access.tokens}, because such a token can expire or be
+     * deleted from the file while the policy stays the same.
+     */
     private boolean canHaveLostPermission(AccessPolicy now) {
         return now != confirmedBy || hasProviderToken || caller.equals(Caller.OPERATOR);
     }
@@ -172,7 +176,8 @@ final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> implement
         } catch (RuntimeException e) {
             StatusRuntimeException error =
                     StatusMapper.of(e, getMethodDescriptor().getFullMethodName());
-            // The end of a provider's token is an error that the client retries with its next token.
+            // With a token of an OpenID provider, any error closes the call. The expiry of such a token is not reported
+            // as ACCESS_DENIED, but as an error that the client retries with its next token.
             if (hasProviderToken || StatusMapper.reason(error).equals(Optional.of(ErrorReason.ACCESS_DENIED))) {
                 close(error.getStatus(), Objects.requireNonNullElseGet(error.getTrailers(), Metadata::new));
             }

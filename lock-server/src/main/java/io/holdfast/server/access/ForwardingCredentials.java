@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes the credentials with which this node calls another one, for itself or for a client. Thread safe.
+ * Creates the credentials with which this node calls another node, for itself or for a client. Thread safe.
  *
- * <p>The node that receives a request checks its permissions. It forwards the request to the leader together with the
- * name of the principal, which the leader checks again. It also names the revision of the permissions that it has used.
- * If the leader has newer ones, the node waits for them and checks the request again, so that forwarding never adds a
- * right.
+ * <p>The node that receives a client's request checks the client's permissions. It then forwards the request to the
+ * leader with the name of the principal, and with the revision of the permissions that it has used. The leader checks
+ * the principal again. If the leader has a newer revision, the forwarding node waits for that revision and checks the
+ * request again. A client therefore never gains a permission by sending its request through another node.
  */
 public final class ForwardingCredentials {
-    /** Is not set for the node's own calls. */
+    /** The call option that names the client of a forwarded request. The node's own calls do not have it. */
     private static final CallOptions.Key<Forwarding> FORWARDING = CallOptions.Key.create("holdfast-forwarding");
 
     private record Forwarding(Caller caller, long revision) {}
@@ -37,7 +37,8 @@ public final class ForwardingCredentials {
      * @throws RuntimeException an error of the API, if the request must not run now
      */
     public CallOptions confirm(RequestProperties request) {
-        // Read first: if the permissions change during the check, the leader sees the older revision.
+        // Read the revision before the check. If the permissions change during the check, the leader then receives the
+        // older revision, and the request is checked again.
         long revision = access.stored().revision();
         Authorization authorization = request.authorization();
         if (authorization == null && !access.knowsPermissions()) {
@@ -65,7 +66,8 @@ public final class ForwardingCredentials {
                     MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
                 Forwarding forwarding = options.getOption(FORWARDING);
                 String principal = forwarding == null ? "" : forwarding.caller().principal();
-                // The token of this node would give a principal all rights at a node that does not know the secret.
+                // Do not send this node's token with the request of a principal. A node that does not know the node
+                // secret would use the token instead, and would run the request with all permissions.
                 Metadata headers = access.ownToken()
                         .filter(_ -> principal.isEmpty())
                         .map(AccessControl::headers)

@@ -38,8 +38,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The permission that each method of the API needs. {@code docs/operators/security.md} contains the same table, which a
- * test compares.
+ * The permission that each method of the API needs. {@code docs/operators/security.md} contains the same table, and a
+ * test checks that both agree.
  */
 public final class MethodPermissions {
     static final Map<String, Rule> RULES = new HashMap<>();

@@ -34,7 +34,8 @@ final class OpenStreams {
         AccessPolicy now = access.policy();
         Object content = access.tokenFile().<Object>map(it -> it).orElse("");
         KnownHosts hosts = access.knownHosts();
-        // The check also records that a stream still uses its token.
+        // Check the streams periodically even if nothing has changed, because a check also updates the time at which
+        // the token of a stream was last used.
         boolean isDue = System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(TokenUses.REPORT_MILLIS);
         if ((isDue && access.knowsPermissions())
                 || now != checkedPolicy

@@ -16,14 +16,20 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Connects the logins that principals have in the replicated state with the check of their tokens. */
+/**
+ * Changes the logins of principals in the replicated state, and uses them to find the principal for the token of an
+ * OpenID provider.
+ */
 final class PrincipalLogins {
     static final int MAX_PER_PRINCIPAL = 100;
 
-    /** Each node fetches and keeps the keys of each issuer. */
+    /**
+     * The most issuers in one cluster. The number is limited because each node fetches and keeps the keys of each
+     * issuer.
+     */
     static final int MAX_ISSUERS = 32;
 
-    /** Marks the refusal of a token that a newer one can replace. */
+    /** The metadata key of an error that refuses a token as outdated, so that a newer token could be accepted. */
     private static final String OUTDATED = "token_outdated";
 
     private PrincipalLogins() {}
@@ -114,8 +120,10 @@ final class PrincipalLogins {
     }
 
     /**
-     * {@return the error for a call that is under way} A stream can outlive its token. Its client must then repeat it
-     * with the present token, which it does not do after a refusal.
+     * {@return the error to send if a token is refused during a call} A stream can stay open longer than its token is
+     * valid, and the client must then repeat the call with its new token. Clients do not retry
+     * {@link ErrorReason#ACCESS_DENIED}, so an outdated token is reported as {@link ErrorReason#NO_LEADER}, which they
+     * do retry. Other errors are returned unchanged.
      */
     static RuntimeException duringCall(RuntimeException refusal) {
         return refusal instanceof ApiException it && it.metadata().containsKey(OUTDATED)

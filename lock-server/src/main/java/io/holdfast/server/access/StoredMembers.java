@@ -15,17 +15,20 @@ import java.util.stream.Stream;
 
 /** The members and their keys, as a part of the {@link AccessKeyspace}. */
 final class StoredMembers {
-    /** How the ids of the snapshot records begin. */
+    /** The prefix of the ids of the members' records in a snapshot. */
     static final String RECORD = "node:";
 
-    /** A program that renews certificates can make a new key each time. The older ones expire. */
+    /**
+     * The most keys that are stored for one member; the oldest are dropped first. A limit is needed because a program
+     * that renews certificates can create a new key each time. The certificates of the old keys expire by themselves.
+     */
     private static final int MAX_KEYS = 16;
 
     private final NavigableMap<String, MemberRecord> members = new TreeMap<>();
     private final StoredTimes times;
     private final Consumer<String> onChange;
 
-    /** Creates it empty. The listener receives the id of each changed record. */
+    /** Creates an instance without members. {@code onChange} receives the id of each record that changes. */
     StoredMembers(StoredTimes times, Consumer<String> onChange) {
         this.times = times;
         this.onChange = onChange;

@@ -7,9 +7,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The records of the {@link AccessKeyspace} that contain only a time, in ms since 1970. Their ids have a prefix. */
+/**
+ * The records of the {@link AccessKeyspace} that contain only a time, in ms since 1970. The prefix of a record's id
+ * says what happened at that time: {@code used:HASH}, for example, is the last use of a token.
+ */
 final class StoredTimes {
-    /** A token of a file, the key of a host, or with {@link #MEMBER} the id of a removed member. */
+    /**
+     * The prefix for something that was withdrawn. It is followed by the hash of a token from {@code access.tokens}, by
+     * the hash of a host's key, or by {@link #MEMBER} and the id of a removed member.
+     */
     static final String WITHDRAWN = "withdrawn:";
 
     static final String MEMBER = "member:";
@@ -26,7 +32,7 @@ final class StoredTimes {
     private final NavigableMap<String, Long> times = new TreeMap<>();
     private final Consumer<String> onChange;
 
-    /** Creates it empty. The listener receives the id of each changed record. */
+    /** Creates an instance without records. {@code onChange} receives the id of each record that changes. */
     StoredTimes(Consumer<String> onChange) {
         this.onChange = onChange;
     }

@@ -47,8 +47,8 @@ final class ClientList {
     private static final Pattern PAGE = Pattern.compile("(\\d{1,18}@.{1,128})?");
 
     /**
-     * Limits the lists that are built at once. Each occupies a thread for reads, and its memory is not counted before
-     * it is complete (invariant I8).
+     * The most lists that are built at the same time. The limit is needed because each list occupies a thread for
+     * reads, and because the memory of a list is counted only when the list is complete (invariant I8).
      */
     private static final int MAX_UNDER_WAY = 8;
 

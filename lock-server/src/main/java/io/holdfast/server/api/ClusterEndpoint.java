@@ -144,7 +144,7 @@ public final class ClusterEndpoint extends ClusterServiceGrpc.ClusterServiceImpl
                 .setDigest(state.value().digest());
         Cluster.View view = cluster.view();
         Health health = operations.health();
-        String clusterId = cluster.clusterId(); // before the epoch, which is known whenever the id is
+        String clusterId = cluster.clusterId(); // read before the epoch, so that an id never comes without its epoch
         status.setCluster(identity.cluster())
                 .setClusterId(clusterId)
                 .setEpoch(RestoreEpoch.ofCluster(cluster.restoredIndex()))

@@ -15,14 +15,17 @@ import java.util.SequencedMap;
 import java.util.regex.Pattern;
 
 /**
- * Remembers the span with which the latest holder of each lock has asked for it, so that the span of a waiter can link
- * to it. Thread safe.
+ * Remembers, for each lock, the tracing span of the request that acquired it last, so that the span of a waiter can
+ * link to the span of the holder. Thread safe.
  *
- * <p>Only the leader has this knowledge, and only in its memory. So tracing adds nothing to the log, and a change of
- * the leader loses links, but nothing else.
+ * <p>Only the leader keeps these spans, and only in memory. Tracing therefore adds nothing to the Raft log. After a
+ * change of the leader, the links to earlier holders are missing, which has no other effect.
  */
 final class HolderTraces {
-    /** About 2 MB. A hold that expires is not removed, so the oldest entry makes room for a new one. */
+    /**
+     * The most locks whose span is kept, which takes about 2 MB. Beyond this limit, the oldest entry is dropped. That
+     * is also how the entries of expired holds disappear, because an expiry does not remove them.
+     */
     private static final int MAX_LOCKS = 8_192;
 
     private static final Pattern TRACEPARENT = Pattern.compile("00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}");
@@ -37,8 +40,9 @@ final class HolderTraces {
     }
 
     /**
-     * {@return the span of a holder that a request will wait for} The grant that ends a wait does not name that holder.
-     * This reads the state only if a lock of the request is known to be held.
+     * {@return the span of a holder that a request will have to wait for} The holder must be looked up before the wait,
+     * because the grant that ends the wait does not name the previous holder. The lock table is read only if a span is
+     * remembered for one of the requested locks.
      */
     Optional<String> ahead(Command.Once acquire, ReplicatedStore store) {
         List<LockName> names = acquire instanceof Command.AcquireAll all

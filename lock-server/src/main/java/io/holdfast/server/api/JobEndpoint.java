@@ -48,7 +48,7 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
     private final JobMapper commands;
     private final ResponseMapper responses;
 
-    /** The answer to a request for one job, which becomes a message after the read. */
+    /** What a request for one job reads from the state. It is converted to the response after the read has ended. */
     private record Found(
             Optional<JobView> job, boolean hasPeriods, boolean isSkipped, Optional<RecordedRun> otherRun) {}
 
@@ -86,7 +86,7 @@ final class JobEndpoint extends JobServiceGrpc.JobServiceImplBase {
                 state.name(),
                 needsState ? "the state of the job in after" : "left out without worst_first and after");
         fields.done();
-        // One more job shows that there is a next page.
+        // Read one job more than the page holds, to find out whether there is a next page.
         return table -> JobList.of(table.jobs(), request, caller, pageSize + 1, System.currentTimeMillis());
     }
 

@@ -16,10 +16,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The first jobs that a request for a list asks for.
+ * The jobs for one page of a list request.
  *
- * @param jobs in the order of the request
- * @param total the number of jobs on all pages; 0 if they are in the order of their names
+ * @param jobs the jobs, in the order that the request asks for
+ * @param total the number of matching jobs on all pages. It is counted only with {@code worst_first}, and is otherwise
+ *     0
  */
 record JobList(List<JobView> jobs, int total) {
     /** Finds at most {@code most} jobs, of those that the caller may read. */

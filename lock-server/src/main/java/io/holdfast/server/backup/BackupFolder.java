@@ -27,8 +27,9 @@ import java.util.stream.Stream;
 /**
  * The folder in which a node keeps its own backups. Only one thread may add to it.
  *
- * <p>The name of a file has its time, the beginning of the cluster id, and the log index. The log index decides which
- * are older, so neither an empty cluster that was begun by mistake nor a wrong clock deletes the last good one.
+ * <p>The name of a backup contains its time, the start of the cluster id, and its log index. Old backups are chosen for
+ * deletion by their log index, not by their time. Therefore neither a wrong clock nor an empty cluster that was started
+ * by mistake causes the last good backup to be deleted.
  */
 public final class BackupFolder {
     private static final int ID_DIGITS = 12;
@@ -37,7 +38,10 @@ public final class BackupFolder {
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final String DRAFT = ".unfinished";
 
-    /** An operator can find out only days later that a restore has used the wrong state. */
+    /**
+     * How long after a restore the backups from before that restore are kept. An operator can notice days later that
+     * the restore has used the wrong state, and then needs those backups.
+     */
     private static final Duration KEEP_EARLIER_EPOCHS = Duration.ofDays(30);
 
     private final Path folder;
@@ -110,7 +114,11 @@ public final class BackupFolder {
         }
     }
 
-    /** The log index of a restored cluster shows the time of its restore. An empty cluster has a lower index. */
+    /**
+     * Deletes the backups of earlier clusters, if this cluster was restored more than {@link #KEEP_EARLIER_EPOCHS} ago.
+     * The time of the restore is derived from the log index. A cluster that started empty has too low an index to count
+     * as restored, so it never deletes the backups of another cluster.
+     */
     private void deleteEarlierEpochs(String clusterId, BackupManifest newest) throws IOException {
         long index = newest.facts().index();
         Instant restored = Instant.ofEpochSecond(RestoreEpoch.ofCluster(index));

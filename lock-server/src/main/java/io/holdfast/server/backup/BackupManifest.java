@@ -23,7 +23,10 @@ public record BackupManifest(
     /** The newest format of backup files that this version can read. */
     public static final int FORMAT = 1;
 
-    /** The first feature level whose backups contain the identity. Versions without this level refuse that field. */
+    /**
+     * The first feature level whose backups contain the cluster identity. Backups of a lower level leave it out,
+     * because older versions refuse a manifest with that field.
+     */
     public static final int IDENTITY_LEVEL = 14;
 
     /** Copies the list. */

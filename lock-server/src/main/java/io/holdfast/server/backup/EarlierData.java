@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a host has of a cluster outside the data folder of its node.
+ * The data of a cluster that a host has outside its node's data folder: automatic backups, and old data folders.
  *
  * @param backups the backups that the node has made by itself, beginning with the highest log index
  * @param folders the data folders that a restore or {@code server --rejoin} has moved aside, beginning with the latest
  */
 public record EarlierData(List<Path> backups, List<Path> folders) {
-    /** Stands between the name of the data folder and the time, in the name of a folder that was moved aside. */
+    /** The middle part of the name of a folder that was moved aside, as in {@code data.aside-TIME}. */
     public static final String ASIDE = ".aside-";
 
     /** Copies the lists. */
@@ -25,12 +25,12 @@ public record EarlierData(List<Path> backups, List<Path> folders) {
         folders = List.copyOf(folders);
     }
 
-    /** {@return what the host of a node has now} */
+    /** {@return all backups and old data folders on the host of a node} */
     public static EarlierData of(ServerConfig config) throws IOException {
         return of(config, -1);
     }
 
-    /** {@return the same without the backups whose names show that they end at or before a log index} */
+    /** {@return the old data folders, and the backups whose file name has a log index above {@code afterIndex}} */
     public static EarlierData of(ServerConfig config, long afterIndex) throws IOException {
         Optional<Path> backups = config.get(ConfigKeys.BACKUP_FOLDER);
         return new EarlierData(

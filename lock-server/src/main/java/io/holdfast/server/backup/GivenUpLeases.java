@@ -17,14 +17,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The locks that are held in the states which a restore gives up. Their holders can still work, so each lock stays
- * blocked until its lease could have expired (invariant I1).
+ * Collects the locks that are held in the newer states that a restore discards, and blocks them in the restored state.
+ * Their holders can still be working, so each lock stays blocked until its lease could have expired (invariant I1).
  */
 public final class GivenUpLeases {
     private static final String LABEL = "a holder from before the restore";
     private static final int PAGE = 1_000;
 
-    /** The longest time for which a given-up state keeps others out of each lock. */
+    /** For each lock, how long it must stay blocked: the longest lease plus lock-delay in any discarded state. */
     private final Map<LockName, Long> blockNanos = new TreeMap<>();
 
     private final Map<LockName, List<HoldView>> newerHolds = new TreeMap<>();
@@ -48,17 +48,23 @@ public final class GivenUpLeases {
         }
     }
 
-    /** A hold without a TTL counts as one with the longest. */
+    /**
+     * Returns how long a hold can keep other clients from its lock: its lease plus its lock-delay. A hold without a TTL
+     * counts as having the maximum TTL.
+     */
     private static long nanosOf(HoldView hold) {
         long lease = hold.ttlNanos() > 0 ? Math.max(hold.ttlNanos(), hold.remainingNanos()) : Bounds.MAX_TTL_NANOS;
         return Math.min(lease, Bounds.MAX_TTL_NANOS) + hold.terms().lockDelayNanos();
     }
 
     /**
-     * Blocks these locks in an older state. The block is a hold, which an operator can revoke. If a waiter or a
-     * lock-delay of the older state would keep that hold out, the block is a lock-delay.
+     * Blocks the collected locks in the older state that is being restored.
      *
-     * @return the commands that replace the older holds
+     * <p>Usually a lock is blocked with a new hold, which an operator can revoke. If the lock has a waiter or a
+     * lock-delay in the older state, that hold would not be granted. Such a lock is blocked with a lock-delay instead,
+     * which is set directly in the table.
+     *
+     * @return the commands that revoke the older holds and acquire the blocking ones
      */
     public List<Command> blockIn(LockTable older) {
         List<Command> commands = new ArrayList<>();
@@ -92,7 +98,10 @@ public final class GivenUpLeases {
                 || lock.holders().stream().anyMatch(it -> it.terms().lockDelayNanos() > 0);
     }
 
-    /** Whether a hold of the older state is the only one in the newer states, and its lease has not grown there. */
+    /**
+     * Returns whether a hold of the older state already blocks its lock for long enough. That is the case if the hold
+     * is exclusive, is the lock's only hold in the newer states, and has no longer lease there.
+     */
     private boolean blocksAlready(HoldView older) {
         List<HoldView> newer = newerHolds.getOrDefault(older.name(), List.of());
         return !newer.isEmpty()

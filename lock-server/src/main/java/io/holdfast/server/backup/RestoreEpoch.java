@@ -19,7 +19,7 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
 
     private static final long INDEXES_PER_SECOND = 1L << 14;
 
-    /** The clock of this host would repeat fencing tokens. */
+    /** A restore at the time that this host's clock shows could repeat fencing tokens. */
     public static final class BadEpochException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -30,8 +30,9 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
     }
 
     /**
-     * {@return the first second from now on that belongs to a member} Two hosts that are restored at the same time thus
-     * get different epochs, and the lower one stops when they meet.
+     * {@return the next second that this member may use as an epoch} The members take turns: with three members, each
+     * one may use every third second. Two hosts that are restored at the same time therefore get different epochs, and
+     * the node with the lower epoch stops when it reaches the other node.
      *
      * @param position the place of the member among all members, from 0
      */
@@ -60,7 +61,10 @@ public record RestoreEpoch(long seconds, long indexesAhead) {
         return new RestoreEpoch(epoch, hasEpoch ? index - backupIndex : Math.max(FIXED_DISTANCE, index - backupIndex));
     }
 
-    /** {@return whether a cluster that has a log index at a time was restored} No other can have written so much. */
+    /**
+     * {@return whether a cluster that had this log index at this time has been restored} A restore raises the index far
+     * above what a cluster can reach by writing log entries.
+     */
     static boolean isOfRestore(long index, Instant time) {
         return index > time.getEpochSecond() * INDEXES_PER_SECOND / 2;
     }

@@ -45,7 +45,7 @@ public record Trouble(Kind kind, String message) {
         CERTIFICATE_INVALID,
         /** A restore has suspended principals, until an administrator resumes them. */
         ACCESS_SUSPENDED,
-        /** A token has left the file {@code access.tokens}, but stays valid until a command revokes it. */
+        /** A token was deleted from the file {@code access.tokens}, but stays valid until a command revokes it. */
         TOKEN_NOT_REVOKED,
         /** The node cannot fetch the keys of an identity provider. */
         ISSUER_UNREACHABLE,
@@ -65,7 +65,7 @@ public record Trouble(Kind kind, String message) {
         PORT_FAILED,
         /** A backup is due, and the node cannot make it. */
         BACKUP_OLD,
-        /** No backup has left the hosts of the cluster for too long. */
+        /** No client has fetched a backup for too long, so the recent backups exist only on the cluster's hosts. */
         BACKUP_NOT_FETCHED,
         /** The audit log cannot be written. */
         AUDIT_FAILED,

@@ -29,7 +29,7 @@ import java.util.concurrent.Executor;
 
 /** Turns the requests of a connection into calls of the API. */
 record ApiRequests(HttpSite site, HttpConnection connection) {
-    /** The name of a header, and of the field that it fills. */
+    /** The name of the HTTP header for tracing, and of the request field into which that header is copied. */
     private static final String TRACEPARENT = "traceparent";
 
     void answer(FullHttpRequest request, QueryStringDecoder uri, HttpRoute route) {

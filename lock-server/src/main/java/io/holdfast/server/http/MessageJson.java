@@ -49,7 +49,10 @@ final class MessageJson {
                     .build())
             .build();
 
-    /** Unset numbers, texts and booleans appear too, so that clients need no defaults. */
+    /**
+     * Also prints numbers, strings and booleans that have their default value, so that clients need not know the
+     * defaults.
+     */
     private static final JsonFormat.Printer PRINTER =
             JsonFormat.printer().includingDefaultValueFields().omittingInsignificantWhitespace();
 

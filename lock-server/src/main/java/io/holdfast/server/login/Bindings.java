@@ -8,15 +8,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Says which tokens stand for which principal. Immutable. */
+/** Maps the issuer, audience and subject of an OpenID token to a principal. Immutable. */
 public final class Bindings {
     /**
-     * The tokens of an issuer with an audience and a subject stand for a principal.
+     * One rule: a token with this issuer, audience and subject authenticates as this principal.
      *
-     * @param issuer signs the tokens
-     * @param audience a value of their claim {@code aud}
-     * @param subject their claim {@code sub}
-     * @param principal its name
+     * @param issuer the provider that signs the token
+     * @param audience a value of the token's claim {@code aud}
+     * @param subject the token's claim {@code sub}
+     * @param principal the name of the principal
      */
     public record Binding(Issuer issuer, String audience, String subject, String principal) {}
 

@@ -30,18 +30,23 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * An OpenID provider as an operator has configured it. Nothing in a token decides where its keys come from.
+ * An OpenID provider as an operator has configured it. Keys are fetched only through these configured URLs, never from
+ * a URL that a token names.
  *
  * @param url the claim {@code iss} of its tokens
- * @param keysUrl the URL of its keys; empty for the one that its discovery document names
- * @param authorities the authorities of these URLs in PEM format; empty for those that Java trusts
+ * @param keysUrl the URL of its keys; empty to use the URL in its discovery document
+ * @param authorities the certificate authorities to trust for these URLs, in PEM format; empty to use those that Java
+ *     trusts
  */
 public record Issuer(String url, String keysUrl, String authorities) {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_DOCUMENT_BYTES = 256 << 10;
     private static final int MIN_RSA_BITS = 2_048;
 
-    /** {@return whether nobody in the network can change the answers of a URL} */
+    /**
+     * {@return whether keys may be fetched from a URL} The URL must use HTTPS, or HTTP with a loopback address, so that
+     * nobody on the network can change the response. It must not contain a user or a fragment.
+     */
     public static boolean isSafeUrl(String text) {
         try {
             URI uri = new URI(text);
@@ -99,7 +104,7 @@ public record Issuer(String url, String keysUrl, String authorities) {
     private static Map<String, Object> get(HttpClient http, String address)
             throws IOException, InterruptedException, ParseException {
         try {
-            // The timeout of a request would not include its body.
+            // The timeout is set on the future, because the timeout of an HttpRequest does not cover reading the body.
             HttpResponse<String> response = http.sendAsync(
                             HttpRequest.newBuilder(URI.create(address)).build(),
                             BodyHandlers.limiting(BodyHandlers.ofString(UTF_8), MAX_DOCUMENT_BYTES))

@@ -19,7 +19,7 @@ final class IssuerKeys {
     /** The least time from the end of a fetch to the next one, however many tokens have unknown keys. */
     static final Duration MIN_PAUSE = Duration.ofSeconds(2);
 
-    /** After this time, a key that the issuer has withdrawn is refused. */
+    /** How often the keys are fetched again. A key that the issuer has withdrawn is refused after the next fetch. */
     static final Duration REFRESH = Duration.ofMinutes(5);
 
     private static final Duration RETRY = Duration.ofSeconds(15);
@@ -52,9 +52,11 @@ final class IssuerKeys {
     }
 
     /**
-     * Asks for a fetch, because a token names a key that is not among some keys.
+     * Requests a fetch because no known key verifies a token, and tells whether the key is certainly missing. That is
+     * certain only after a successful fetch that began after the key was first requested.
      *
-     * @param keyId the id of that key; the hash of the token if no new id shows that the key is another one
+     * @param keyId identifies the missing key: the key id in the token if that id is unknown, and otherwise the hash of
+     *     the token
      * @param searched the result of {@link #known} that lacks the key
      * @return why this node cannot tell yet whether the issuer has that key; empty if the issuer does not have it
      */

@@ -40,14 +40,20 @@ public final class TokenVerifier {
     private static final int MAX_VERIFIED = 10_000;
     private static final int MAX_SHOWN_CHARS = 200;
 
-    /** The clock of an issuer can be ahead, and its tokens are used at once. An expiry has no such tolerance. */
+    /**
+     * A token is accepted up to this long before its start time (claim {@code nbf}), because the issuer's clock can be
+     * ahead and clients use a new token at once. There is no such tolerance after the expiry.
+     */
     private static final Duration EARLY_USE = Duration.ofMinutes(1);
 
     private final LongSupplier nanoTime;
     private final Map<Issuer, IssuerKeys> keys = new ConcurrentHashMap<>();
     private final Map<HashCode, Verified> verified = new ConcurrentHashMap<>();
 
-    /** A token whose signature is right for some keys, and whose claims match one principal of some bindings. */
+    /**
+     * The cached result of verifying a token. It is valid only as long as the bindings and the issuer's keys stay the
+     * same.
+     */
     private record Verified(
             String principal, Instant begin, Instant end, Bindings bindings, IssuerKeys source, JWKSet keys) {
         @SuppressWarnings("ReferenceEquality") // each change makes a new object
@@ -63,14 +69,14 @@ public final class TokenVerifier {
 
     /** {@return whether an access token has the form of a JSON Web Token} */
     public static boolean isJwt(String token) {
-        // Its header is a JSON object in Base64, which begins with this letter.
+        // A JWT begins with a JSON object in Base64, and the opening brace of that object is encoded as "e".
         return token.startsWith("e") && token.indexOf('.') < token.lastIndexOf('.');
     }
 
     /** Fetches missing and old keys in the background, and forgets unused issuers. Must be called regularly. */
     public void refresh(Bindings bindings) {
         keys.keySet().retainAll(bindings.issuers());
-        // An outdated entry would keep its bindings and keys in memory (invariant I8).
+        // Drop outdated results, because each would keep its old bindings and keys in memory (invariant I8).
         verified.values().removeIf(it -> !it.isFor(bindings));
         bindings.issuers().forEach(issuer -> keysOf(issuer).fetchIfDue());
     }
@@ -172,7 +178,11 @@ public final class TokenVerifier {
         }
     }
 
-    /** An issuer can give a new key an old id or none, so only a fetch after the token's arrival decides. */
+    /**
+     * Returns the error for a token whose signature no known key verifies. The client is told to try again until this
+     * node has fetched the keys after first seeing the token or its new key id. This also applies if the key id is
+     * known or missing, because an issuer can publish a new key with an old id, or without one.
+     */
     private static LoginRefusedException signatureProblem(
             JWSHeader header, HashCode token, Issuer issuer, IssuerKeys source, JWKSet known) {
         String keyId = header.getKeyID();
@@ -199,9 +209,14 @@ public final class TokenVerifier {
         return "'" + text.substring(0, Math.min(text.length(), MAX_SHOWN_CHARS)).replaceAll("[^ -~]", "?") + "'";
     }
 
-    /** A class of its own, so that a node without logins does not load the library. */
+    /**
+     * Holds the allowed algorithms in a separate class, so that a node without logins does not load the JWT library.
+     */
     private static final class Algorithms {
-        /** Only those with public keys. With HMAC, anybody could use a public key as the secret. */
+        /**
+         * Only algorithms with public keys are allowed. With HMAC, anybody could forge a token by using the issuer's
+         * public key as the secret.
+         */
         static final Set<JWSAlgorithm> ALLOWED = Set.of(
                 JWSAlgorithm.RS256,
                 JWSAlgorithm.RS384,

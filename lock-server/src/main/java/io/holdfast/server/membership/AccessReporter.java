@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the cluster what only this node knows: its key, the first tokens in its file, the tokens that it has accepted,
- * the backups that it has sent, and an operator's request for an administrator. A thread of its own does that, and
- * keeps the {@link MemberMemory} up to date.
+ * Reports to the cluster what only this node knows: its key, the tokens in its {@code access.tokens} file, when tokens
+ * were used, when it has sent a backup, and an operator's {@link RecoveryRequest}. A dedicated thread sends the
+ * reports, and also keeps the {@link MemberMemory} up to date.
  */
 public final class AccessReporter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessReporter.class);
@@ -55,7 +55,7 @@ public final class AccessReporter implements AutoCloseable {
     private final Thread thread =
             Thread.ofPlatform().name("holdfast-access").daemon().unstarted(this::run);
 
-    /** As it is on the disk. Written only by the thread. */
+    /** The content of the {@link MemberMemory} file. Only the reporting thread writes this field. */
     private volatile RememberedMembers memory;
 
     // Only for the thread.
@@ -122,7 +122,7 @@ public final class AccessReporter implements AutoCloseable {
                         report(view.members());
                     }
                 } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
-                    // The health of the node shows a lack of a leader, and a full disk.
+                    // Log at debug level only: the node's health already reports a missing leader and a full disk.
                     LOG.debug("Access was not reported; the next attempt follows", e);
                 }
             } while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS));
@@ -186,7 +186,10 @@ public final class AccessReporter implements AutoCloseable {
         reportedCertificate = own;
     }
 
-    /** Only a cluster whose nodes make backups needs to know whether any leaves the hosts. */
+    /**
+     * Reports once that the nodes make automatic backups, and from then on whenever this node has sent a backup to a
+     * client. A cluster without automatic backups does not record whether backups are fetched.
+     */
     private void reportBackups() throws InterruptedException, ExecutionException, TimeoutException {
         boolean isBegun = access.stored().cluster().backupsBegun().isPresent();
         Instant sent = lastSentBackup.get();

@@ -57,7 +57,10 @@ public final class AccessReports implements BindableService {
         this.router = router;
     }
 
-    /** {@return a secret by which nodes can recognize each other} The state keeps the first one that it gets. */
+    /**
+     * {@return a new random secret by which nodes can recognize each other} The command for each report carries such a
+     * secret, but the replicated state keeps only the first one.
+     */
     public static String newSecret() {
         byte[] secret = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(secret);
@@ -111,7 +114,10 @@ public final class AccessReports implements BindableService {
                 });
     }
 
-    /** No report may stop the nodes that apply it (invariant I8), and all of them must understand it. */
+    /**
+     * Returns whether a report may be written to the log. It must be well-formed, so that applying it cannot stop a
+     * node (invariant I8). It may use only the fields that the feature level allows, so that all nodes understand it.
+     */
     private boolean isValid(AccessReport report) {
         boolean isOfLevel14 = report.hasNote()
                 || report.hasRecovery()

@@ -20,12 +20,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /**
- * Changes the members at the leader: in the configuration of Raft, and in the records of the replicated state. Thread
- * safe.
+ * Adds and removes members on the leader, both in the Raft configuration and in the records of the replicated state.
+ * Thread safe.
  *
- * <p>A removal has three steps. The leader marks the member, which has no effect while it is one. Raft removes it. Then
- * the leader withdraws its keys. {@link MemberKeeper} completes a removal that was interrupted, and takes back the mark
- * of one that has failed.
+ * <p>A removal has three steps. First the leader marks the member as removed; the mark has no effect while the node is
+ * still a member. Then Raft removes the member. Finally the leader withdraws the member's keys. {@link MemberKeeper}
+ * completes a removal that was interrupted, and deletes the mark if the removal has failed.
  */
 public final class MemberChanges {
     private final Cluster cluster;
@@ -45,7 +45,9 @@ public final class MemberChanges {
         return store.readStale(it -> AccessKeyspace.of(it).policy().cluster()).value();
     }
 
-    /** Adds a running node. If it shows the key of a removed member, this request admits that key again. */
+    /**
+     * Adds a running node. If the node presents the withdrawn key of a removed member, that key becomes valid again.
+     */
     public CompletionStage<List<Cluster.Member>> add(Cluster.Member member, Duration catchUp) {
         ClusterRecords records = records();
         CompletionStage<Optional<String>> shown = records.withdrawn().isEmpty()
@@ -71,7 +73,7 @@ public final class MemberChanges {
                 : CompletableFuture.failedFuture(new IllegalStateException(member.id() + " is no longer invited"));
     }
 
-    /** Stores the record of a member, and ends the marks of an earlier removal. */
+    /** Stores the record of a member, and deletes the marks that an earlier removal has left for its id and hosts. */
     CompletionStage<Void> admit(Cluster.Member member) {
         return note(ClusterNote.newBuilder().addAdmitted(MemberRecords.of(member)));
     }
@@ -142,7 +144,10 @@ public final class MemberChanges {
                         .build());
     }
 
-    /** Withdraws the keys of a removed member, unless its certificate is also for a member that stays. */
+    /**
+     * Completes a removal: deletes the record of the member, and withdraws its keys. The keys stay valid if the
+     * member's certificate also names the host of a remaining member, which may use the same certificate.
+     */
     CompletionStage<Void> complete(String id, List<Cluster.Member> staying) {
         MemberRecord record = records().members().get(id);
         if (record == null) {
@@ -155,7 +160,10 @@ public final class MemberChanges {
         return note(note);
     }
 
-    /** Below feature level 14, the cluster has no records of members. */
+    /**
+     * Applies a change to the records of the members. Does nothing below feature level 14, where the cluster has no
+     * such records.
+     */
     private CompletionStage<Void> note(ClusterNote.Builder note) {
         return reports.hasAccessOnlyInState()
                 ? reports.submit(AccessReport.newBuilder().setNote(note).build())

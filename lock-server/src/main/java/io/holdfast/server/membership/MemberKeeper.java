@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the members of Raft agree with the records in the replicated state, while this node is the leader. It adds each
- * invited node when that runs, and ends the removals that were interrupted. A thread of its own does that.
+ * Keeps the Raft configuration consistent with the records of members in the replicated state, while this node is the
+ * leader. A dedicated thread adds each invited node as soon as that node runs, and completes interrupted removals.
  */
 public final class MemberKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberKeeper.class);
@@ -24,7 +24,7 @@ public final class MemberKeeper implements AutoCloseable {
     private static final long PAUSE_MILLIS = 250;
     private static final Duration CATCH_UP = Duration.ofHours(1);
 
-    /** If a node is a member this long after the mark of its removal, the removal has failed. */
+    /** If a node is still a member this long after it was marked as removed, its removal has failed. */
     private static final long FAILED_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private final Cluster cluster;
@@ -70,7 +70,7 @@ public final class MemberKeeper implements AutoCloseable {
     }
 
     private void keep() throws InterruptedException, ExecutionException {
-        // In this order, the members are never older than the records.
+        // Read the records first, so that the list of members is at least as new as the records.
         ClusterRecords records = access.stored().cluster();
         Cluster.View view = cluster.view();
         if (!view.isLeaderReady()) {

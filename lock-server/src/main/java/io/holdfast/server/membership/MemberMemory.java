@@ -21,8 +21,9 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The file in which a node remembers the present and the removed members. It needs them before it has applied its log,
- * and its configuration can be older than each of them. The file is compressed, which gives it a checksum.
+ * The file in which a node remembers the present and the removed members. The node needs this information before it has
+ * applied its log, and its configuration file can be out of date. The file is compressed with gzip, whose checksum
+ * detects damage.
  */
 public final class MemberMemory {
     private static final String FILE = "members";
@@ -66,8 +67,11 @@ public final class MemberMemory {
     }
 
     /**
-     * {@return the configured members together with those from the cluster, whose addresses win} If this node has other
-     * addresses than the cluster knew, the whole cluster has moved, and only the configuration counts.
+     * {@return the configured members together with the members that the cluster has recorded} If a member is in both
+     * lists, the recorded addresses are used.
+     *
+     * <p>If the records do not contain this node with its configured addresses, this method assumes that the whole
+     * cluster has moved, and returns only the configured members.
      */
     public static List<Cluster.Member> merge(ServerConfig config, Collection<MemberRecord> ofCluster) {
         Map<String, Cluster.Member> members = new LinkedHashMap<>();

@@ -29,7 +29,7 @@ public final class MemberRecords {
         return new Cluster.Member(record.getId(), record.getEndpoint(), record.getRaftAddress());
     }
 
-    /** {@return the nodes that have a record, but are no members, and are not being removed} */
+    /** {@return the invited nodes: those that have a record, are not members, and are not being removed} */
     public static List<Cluster.Member> invited(ClusterRecords records, List<Cluster.Member> members) {
         return records.members().values().stream()
                 .filter(it ->
@@ -38,7 +38,7 @@ public final class MemberRecords {
                 .toList();
     }
 
-    /** {@return the keys of some members, without those that they share with another one} */
+    /** {@return the keys of the members with these ids, except for keys that another member also has} */
     public static Set<String> keysOnlyOf(List<String> ids, ClusterRecords records) {
         Set<String> keys = new TreeSet<>();
         Set<String> ofOthers = new TreeSet<>();

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletionStage;
 /** Changes the members in the configuration of Raft. Only the leader can. Thread safe. */
 public interface RaftMembers {
     /**
-     * Adds a running node that waits for it.
+     * Adds a node that runs and is waiting to be added.
      *
-     * @param catchUp how long it may take to copy the state
+     * @param catchUp how long the node may take to copy the state
      * @return all members
      */
     CompletionStage<List<Cluster.Member>> addMember(Cluster.Member member, Duration catchUp);
@@ -25,6 +25,6 @@ public interface RaftMembers {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
-    /** Makes the ports use the removed members and keys that the state has now. */
+    /** Makes the ports reload the removed members and the withdrawn keys from the replicated state. */
     default void refreshKnownHosts() {}
 }

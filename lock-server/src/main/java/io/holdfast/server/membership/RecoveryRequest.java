@@ -9,8 +9,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The file with which somebody who can write to a data folder asks its running node for an administrator. That person
- * could change the whole state anyway. The node deletes the file when the cluster has stored the administrator.
+ * A file in the data folder that asks the running node to create an administrator. The node deletes the file when the
+ * cluster has stored the administrator.
+ *
+ * <p>The request needs no credentials, because a user who can write to the data folder could change the whole state
+ * anyway.
  */
 public final class RecoveryRequest {
     private RecoveryRequest() {}

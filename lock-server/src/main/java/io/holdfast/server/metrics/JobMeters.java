@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The metrics of jobs at one time. They are made for each request, because a caller gets only the names that it may
- * read.
+ * The metrics of jobs at one time. They are built for each request, because a caller may see only the names of the jobs
+ * that it has permission to read.
  *
  * @param count the number of jobs
  * @param failed the names of the failed jobs
@@ -22,7 +22,7 @@ public record JobMeters(int count, List<String> failed, List<String> overdue) {
     /** The metrics of a node without jobs. */
     static final JobMeters NONE = new JobMeters(0, List.of(), List.of());
 
-    /** The number of jobs that get a series of their own, for each of the two problems. */
+    /** The most failed jobs, and the most overdue jobs, that get a time series with their name. */
     private static final int MAX_NAMED = 100;
 
     /** {@return the metrics at a time of the wall clock} */

@@ -53,8 +53,8 @@ public final class BackupRestorer {
      * @param index the log index after which the new cluster continues
      * @param epoch the epoch, as a Unix time
      * @param clusterId the id of the new cluster
-     * @param identity its identity
-     * @param isIdentityNew whether neither the backup nor the old data had that identity
+     * @param identity the identity of the new cluster; see {@link ClusterId#identity}
+     * @param isIdentityNew whether the identity was generated, because neither the backup nor the old data provided one
      */
     public record Restored(
             BackupManifest backup, long index, long epoch, String clusterId, String identity, boolean isIdentityNew) {}
@@ -76,11 +76,12 @@ public final class BackupRestorer {
         this.config = config;
         this.state = state;
         this.manifest = BackupReader.verify(backup);
-        new Replacement(config).end(); // of an attempt that was killed
+        new Replacement(config).end(); // cleans up after an earlier attempt that was killed
         this.earlierId = earlierId(config);
         long index = manifest.facts().index();
         this.epoch = RestoreEpoch.choose(index, manifest.createdAt(), now);
-        // The backups of this host outlast its data, and also show an earlier restore whose clock was ahead.
+        // The new log index must be above that of each earlier restore. Check this host's automatic backups too: they
+        // remain when the data folder is lost, and can show a restore that was made with a clock that was ahead.
         Optional<Path> backups = config.get(ConfigKeys.BACKUP_FOLDER);
         long earlierIndex = Stream.concat(earlierId.stream(), others.stream().flatMap(it -> it.clusterId().stream()))
                 .map(ClusterId::index)
@@ -155,7 +156,7 @@ public final class BackupRestorer {
         return verify(backup, _ -> {});
     }
 
-    /** {@return the same as {@link #verify(Path)}} The reader gets the state. */
+    /** Verifies a backup like {@link #verify(Path)}, and also passes the loaded state to {@code reader}. */
     public static BackupManifest verify(Path backup, Consumer<LockTable> reader) throws IOException {
         Path work = Files.createTempDirectory("holdfast-verify");
         try {
@@ -216,9 +217,11 @@ public final class BackupRestorer {
     }
 
     /**
-     * {@return the identity that the new cluster keeps} A copy under another name is another cluster, to which the
-     * clients of the original must never change. If the backup gives no identity, the cluster keeps that of the data
-     * that it replaces.
+     * {@return the identity that the new cluster keeps; empty if it needs a new one} This is the identity in the
+     * backup, or else the identity of the data that the restore replaces.
+     *
+     * <p>The identity in the backup is ignored if the backup is restored under another cluster name. Such a copy is a
+     * different cluster, and the clients of the original must never switch to it.
      */
     private Optional<String> keptIdentity() {
         return manifest.identity()

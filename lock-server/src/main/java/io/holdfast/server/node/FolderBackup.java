@@ -113,7 +113,10 @@ public final class FolderBackup {
         }
     }
 
-    /** A damaged file of the id must not keep an operator from saving the state. */
+    /**
+     * Reads the cluster id of the data folder. Returns empty if the file with the id is damaged, so that an operator
+     * can still back up the state.
+     */
     private static Optional<ClusterId> clusterId(ServerConfig config) throws IOException {
         try {
             return NodeIdentity.read(config.node(), config.data()).clusterId();

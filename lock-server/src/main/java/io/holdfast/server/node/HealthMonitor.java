@@ -167,7 +167,10 @@ final class HealthMonitor {
                         now));
     }
 
-    /** A node that has not caught up can have outdated records and members. */
+    /**
+     * Returns the invited nodes that have not joined yet. Returns none while this node has not caught up, because its
+     * records and its list of members can then be outdated.
+     */
     private List<Cluster.Member> invited(Cluster.View view) {
         return isUpToDate() ? MemberRecords.invited(security.access().stored().cluster(), view.members()) : List.of();
     }

@@ -93,7 +93,10 @@ public final class Node implements AutoCloseable {
     private static final Duration HTTP_REQUEST_TIMEOUT = Duration.ofSeconds(10);
     private static final long MAINTENANCE_MILLIS = 250;
 
-    /** The state in a data folder with this file can lack revocations that the host knew before. */
+    /**
+     * A file that version 0.8.0 keeps in the data folder until its restore is finished. The node refuses to start while
+     * this file exists, because the state can lack revocations that the host knew before the restore.
+     */
     private static final String UNFINISHED_RESTORE = "awaits-restored-members";
 
     private final ServerConfig config;

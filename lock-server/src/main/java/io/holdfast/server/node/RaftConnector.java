@@ -68,7 +68,7 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
     /**
      * Creates a connector.
      *
-     * @param knownMembers the configured and the remembered members, which count until Raft knows them
+     * @param knownMembers the configured and the remembered members, which are used until Raft knows the members
      * @param protocolPorts the open ports; the node adds them later
      * @param fatal is told if the node stops for good without being asked to
      */
@@ -93,7 +93,8 @@ final class RaftConnector implements EntryLog, Cluster, Replica, ReplicaListener
 
     /** Starts Raft with the state machine of this node. */
     RaftNode start(ServerConfig config, PeerTls tls) throws IOException {
-        // Without a mark, a node joins a running cluster, or else waits.
+        // A node without data must not begin a new cluster if its host has data of an earlier one. In that case, remove
+        // the mark that allows a new cluster. The node then joins a running cluster, or waits for one.
         boolean mayBegin = !GroupFolder.of(raftConfig(config, tls)).isEmpty()
                 || EarlierData.of(config).objectionToNewCluster().isEmpty();
         if (!mayBegin) {

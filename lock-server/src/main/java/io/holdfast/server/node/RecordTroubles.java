@@ -11,7 +11,10 @@ import java.util.Optional;
 final class RecordTroubles {
     private RecordTroubles() {}
 
-    /** Names no principal, because everybody can read the health of a node. */
+    /**
+     * Returns the problem if principals are suspended. The message gives only their number, not their names, because
+     * everybody can read the health of a node.
+     */
     static Optional<Trouble> suspended(int principals) {
         return Optional.of(new Trouble(
                         Trouble.Kind.ACCESS_SUSPENDED,
@@ -36,7 +39,10 @@ final class RecordTroubles {
                 .filter(_ -> issuers > 0);
     }
 
-    /** {@return the problem if the nodes make backups, but none has left them within a limit} 0 means no limit. */
+    /**
+     * {@return the problem if the nodes make backups, but no client has fetched one within the limit} A limit of 0
+     * disables the check.
+     */
     static Optional<Trouble> notFetched(ClusterRecords records, Duration limit, Instant now) {
         return records.backupFetched()
                 .or(records::backupsBegun)

@@ -27,8 +27,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Makes the state of a backup fit for a new cluster, with commands that are applied before its node first starts. For
- * one restore.
+ * Prepares the state of a backup for a new cluster, with commands that are applied before the node first starts. An
+ * instance is used for one restore.
  */
 public final class RestoredState {
     /** What happens to the principals of the backup. */
@@ -87,7 +87,10 @@ public final class RestoredState {
         }
     }
 
-    /** {@return the first commands of the new cluster} It also gives each lease of the backup its whole TTL. */
+    /**
+     * {@return the first commands of the new cluster} This method also changes the table directly: it restarts each
+     * lease with its full TTL, and can set lock-delays (see {@link GivenUpLeases#blockIn}).
+     */
     List<Command> prepare(LockTable table) {
         table.restartLeases();
         holds = BackupHolds.of(table);
@@ -105,7 +108,7 @@ public final class RestoredState {
         uninvited = policy.cluster().members().keySet().stream()
                 .filter(it -> !invited.contains(it) && !it.equals(config.node()))
                 .toList();
-        // The host can know of removals after the backup.
+        // Repeat the removals that this host remembers, because they can have happened after the backup was made.
         if (memory.getRemovedKeysCount() + memory.getRemovedHostsCount() > 0) {
             commands.add(report(AccessReport.newBuilder()
                     .addAllWithdrawn(memory.getRemovedKeysList())
@@ -137,9 +140,11 @@ public final class RestoredState {
     }
 
     /**
-     * {@return the members of the new cluster} The backup and the memory of the host can each be the newer one, so a
-     * member of either counts, unless either shows its removal. A host without its data can know of no removal after
-     * the backup, so only its configuration counts.
+     * {@return the members of the new cluster} Either the backup or the host's {@link MemberMemory} can be newer. A
+     * node that either of them lists is therefore a member, unless one of them shows that it was removed.
+     *
+     * <p>If the data folder has no such memory, the host cannot know whether a member was removed after the backup. A
+     * node that only the backup lists is then left out.
      */
     private List<Cluster.Member> members(ClusterRecords records) {
         Map<String, Cluster.Member> members = new TreeMap<>();

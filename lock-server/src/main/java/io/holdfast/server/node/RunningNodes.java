@@ -35,7 +35,10 @@ public record RunningNodes(List<String> members, List<OtherNode> nodes, Optional
                 BackupRestorer.earlierId(config));
     }
 
-    /** {@return the id of the cluster that a running node leads, if a restore has made it after this host's data} */
+    /**
+     * {@return the id of the restored cluster that a running node leads; empty if there is none} If this host has data,
+     * the cluster must be the one of that data, or come from a later restore.
+     */
     public Optional<ClusterId> restoredCluster() {
         return nodes.stream()
                 .filter(OtherNode::isLeader)

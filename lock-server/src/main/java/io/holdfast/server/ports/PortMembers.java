@@ -38,7 +38,10 @@ import org.jspecify.annotations.Nullable;
  * asks the others, because only a node itself knows its ports. Thread safe.
  */
 public final class PortMembers implements BindableService {
-    /** Nodes of 0.8.0 call the service by this name during a rolling upgrade. */
+    /**
+     * The name of the gRPC service. It must not change, because nodes of version 0.8.0 call the service by this name
+     * during a rolling upgrade.
+     */
     private static final String SERVICE = PortEndpoint.SERVICE_PREFIX + "DoorService";
 
     private static final MethodDescriptor<Struct, Struct> DESCRIBE = MethodDescriptor.newBuilder(

@@ -191,7 +191,7 @@ public final class PeerForwarder implements AutoCloseable {
      *
      * @param timeLeft how long the client still waits; {@link #NO_DEADLINE} if it has not said that
      * @param maxSilence the longest time without a byte of the response. A large request gets more time at first
-     * @param options name the client of the request, see
+     * @param options the call options that identify the client of the request; see
      *     {@link io.holdfast.server.access.ForwardingCredentials#confirm}
      * @return the response; or a failure: the error of the other node, {@link ErrorReason#NO_LEADER} if the request was
      *     certainly not sent, or {@link ErrorReason#OUTCOME_UNKNOWN}

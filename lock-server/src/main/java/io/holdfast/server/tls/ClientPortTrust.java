@@ -16,9 +16,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * Checks certificates at a port for clients. It accepts clients by {@code tls.client-ca}, unless they show the
  * certificate of a removed member. Thread safe.
  *
- * <p>Members forward their requests to the gRPC port. It accepts them as the Raft port does: by {@code tls.ca}, and
- * only with the host of a member. That authority may have signed many other certificates, which must stay out. It also
- * accepts the certificate of that authority itself, with which an operator who is locked out proves to have its key.
+ * <p>Members forward their requests to the gRPC port. That port accepts a member as the Raft port does: the certificate
+ * must be signed by {@code tls.ca}, and must name the host of a member. The host is checked because that authority may
+ * have signed many other certificates. The port also accepts the authority's own certificate, with which an operator
+ * who is locked out proves possession of the authority's key.
  */
 final class ClientPortTrust extends X509ExtendedTrustManager {
     private final Optional<X509ExtendedTrustManager> clients;
@@ -78,7 +79,10 @@ final class ClientPortTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** A client shows only a certificate of an authority that the port names. */
+    /**
+     * Returns the authorities of both clients and nodes. The list must include {@code tls.ca}, because a TLS client
+     * presents a certificate only if the port names its authority.
+     */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return Stream.concat(clients.stream(), Stream.of(nodes))

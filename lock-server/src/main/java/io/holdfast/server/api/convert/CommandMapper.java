@@ -235,7 +235,11 @@ public final class CommandMapper {
                 endsSession);
     }
 
-    /** Anybody can type any name, so the principal follows it. A name that leaves no room for that is shortened. */
+    /**
+     * Returns the name to record for a revocation, such as {@code alice (principal ops)}. The authenticated principal
+     * is appended because a caller can type any name. If the result would exceed the limit for labels, the typed name
+     * is shortened.
+     */
     private static String revoker(String typed, String principal) {
         if (principal.isEmpty() || typed.equals(principal)) {
             return typed;

@@ -34,7 +34,10 @@ public final class JobMapper {
     private static final long MIN_EXPECTED_MILLIS = 1_000;
     private static final long MAX_DURATION_MILLIS = Duration.ofDays(400).toMillis();
 
-    /** The end of the year 9999. Sums and differences of times therefore cannot overflow. */
+    /**
+     * The latest time that a request may contain: the end of the year 9999. With this limit, sums and differences of
+     * times cannot overflow.
+     */
     private static final long MAX_TIME_MILLIS = 253_402_300_800_000L;
 
     private static final int MAX_CODE = 255;
@@ -83,8 +86,11 @@ public final class JobMapper {
     }
 
     /**
-     * {@return checked terms for a store with this feature level} Below the level of schedules, the name and the time
-     * limit are left out, unless the start would then have another meaning; it is refused in that case.
+     * Converts validated terms for a store with the given feature level.
+     *
+     * <p>Below {@link FeatureLevel#SCHEDULED_JOBS}, the store knows only the host and the expected interval, so the
+     * other fields are dropped. A start with a period, or with a job name that differs from the name of its lock, is
+     * refused instead, because dropping those fields would change its meaning.
      */
     public static JobTerms terms(io.holdfast.v1.JobTerms job, String lock, int featureLevel) {
         if (featureLevel < FeatureLevel.SCHEDULED_JOBS) {
@@ -96,7 +102,7 @@ public final class JobMapper {
         return terms(job);
     }
 
-    /** {@return checked terms with all their fields} */
+    /** Converts validated terms, with all their fields. */
     public static JobTerms terms(io.holdfast.v1.JobTerms job) {
         return new JobTerms(
                 job.getHost(),
@@ -123,7 +129,10 @@ public final class JobMapper {
         return ResponseMapper.failure(new Outcome.FeatureLevelTooLow(FeatureLevel.SCHEDULED_JOBS, level));
     }
 
-    /** A node of the last release would stop at a log entry that it cannot read. */
+    /**
+     * Refuses the request if the feature level is below {@link FeatureLevel#SCHEDULED_JOBS}. Such a cluster can still
+     * have nodes of an older version, which would stop at a log entry that they cannot read.
+     */
     private void requireSchedules() {
         int level = featureLevel.getAsInt();
         if (level < FeatureLevel.SCHEDULED_JOBS) {

@@ -12,7 +12,7 @@ public final class LoginChecks {
 
     private LoginChecks() {}
 
-    /** Adds the violations of a request to those that are known. */
+    /** Checks a request, and records each invalid field in {@code fields}. */
     public static void check(RequestValidator fields, LoginChange change) {
         PrincipalLogin login = change.getLogin();
         fields.require(Names.isName(change.getName()), "name", "'" + change.getName() + "'", Names.LIMIT);
