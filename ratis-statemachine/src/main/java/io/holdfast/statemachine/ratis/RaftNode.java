@@ -189,7 +189,11 @@ public final class RaftNode implements AutoCloseable {
         return node;
     }
 
-    /** A restored node that is still the only member needs no vote, so it would serve before it meets another node. */
+    /**
+     * Returns whether this node is the only member of a restored cluster, and a running node has a later restore. This
+     * must be checked before the start: a single member needs no vote, so it would serve clients before it has
+     * contacted any other node.
+     */
     private static boolean isReplacedWhileAlone(RaftNodeConfig config) throws IOException {
         Optional<ClusterId> own =
                 NodeIdentity.read(config.nodeId(), config.folder()).clusterId().filter(ClusterId::isRestored);
@@ -328,7 +332,10 @@ public final class RaftNode implements AutoCloseable {
         return members.add(member, timeout);
     }
 
-    /** {@return whether a node runs, and waits to be added} This node also learns whether it has a higher epoch. */
+    /**
+     * {@return whether a node runs, and waits to be added} If the reply shows that the other node belongs to a later
+     * restore of the cluster, this node stops.
+     */
     public boolean isWaiting(RaftNodeConfig.Member node) {
         return members.isWaiting(node);
     }

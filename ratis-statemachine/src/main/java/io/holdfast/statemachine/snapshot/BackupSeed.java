@@ -33,7 +33,8 @@ public final class BackupSeed {
      * @param cluster name of the new cluster
      * @param keyspaces the types of the keyspaces that the backup can contain
      * @param indexesAhead by how many log indexes the state moves up, which raises the fencing tokens
-     * @param firstEntry gets the state of the backup, and returns commands that are applied before the checkpoint
+     * @param firstEntry receives the state of the backup, and returns the commands to apply to that state before the
+     *     checkpoint is written
      * @return the new checkpoint
      * @throws DamagedDataException if the files are damaged
      * @throws IOException if a newer version wrote the files, or a file cannot be read or written

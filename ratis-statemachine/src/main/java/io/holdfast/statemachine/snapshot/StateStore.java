@@ -185,7 +185,8 @@ public final class StateStore implements AutoCloseable {
     /**
      * Runs {@link #warmUp} on another thread.
      *
-     * @return completes normally also after a failure, which the first use of a store then reports
+     * @return a future that completes normally even if the warm-up fails; the first use of a store then reports the
+     *     failure
      */
     public static CompletableFuture<Void> beginWarmUp(Path folder) {
         return CompletableFuture.runAsync(
@@ -388,7 +389,7 @@ public final class StateStore implements AutoCloseable {
             if (Checkpoints.in(otherRoot).newestUpTo(source.index() - 1).isEmpty()) {
                 throw e;
             }
-            copyFrom(otherRoot, source.index() - 1); // the log usually reaches back to that one
+            copyFrom(otherRoot, source.index() - 1); // the log usually still reaches back to the previous checkpoint
             return;
         }
         Path draft = Files.createDirectory(checkpoints.draft(source.term(), source.index()));

@@ -13,8 +13,8 @@ import org.apache.ratis.thirdparty.com.google.common.net.HostAndPort;
  *
  * @param cluster name of the cluster. Nodes of different clusters do not communicate
  * @param nodeId id of this node, which is one of the members
- * @param members the members at the first start of the cluster. Later the log contains the current members, and these
- *     are only the nodes that a node without a leader asks
+ * @param members the members at the first start of the cluster. After that, the log contains the current members, and
+ *     this list only tells a node without a leader which nodes to ask
  * @param bindAddress host:port on which this node listens for Raft, which can differ from the address that other nodes
  *     use
  * @param folder the data folder, which only one process can use at a time

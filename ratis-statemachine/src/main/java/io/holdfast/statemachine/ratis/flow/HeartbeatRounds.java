@@ -35,8 +35,8 @@ import org.apache.ratis.server.RaftServer;
  */
 public final class HeartbeatRounds {
     /**
-     * The most rounds that are kept. The proposer and the members have fewer in flight, so their callers have abandoned
-     * the older ones.
+     * The most open rounds that are kept; beyond this limit, the oldest round is dropped. The proposer and the changes
+     * of members together wait for fewer rounds than this, so nobody still waits for a dropped round.
      */
     private static final int MAX_OPEN = 2 * Pace.MAX_IN_FLIGHT;
 

@@ -40,7 +40,10 @@ public final class ConfigurationFile {
                 .toList();
     }
 
-    /** {@return the content for a node that is the only member, as it would arrive with a snapshot at a log index} */
+    /**
+     * {@return the content of this file for a cluster with one member} The list of members has the given log index, as
+     * if it had arrived with a snapshot at that index.
+     */
     static byte[] ofOnlyMember(RaftNodeConfig.Member member, long index) {
         return LogEntryProto.newBuilder()
                 .setIndex(index)

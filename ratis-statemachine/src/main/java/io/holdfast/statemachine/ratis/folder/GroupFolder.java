@@ -41,7 +41,9 @@ public record GroupFolder(Path root) {
         return current().resolve(ConfigurationFile.FILE);
     }
 
-    /** {@return the file in which Ratis keeps the members of a start, until it has applied a list of members} */
+    /**
+     * {@return the file in which Ratis keeps the members that it was started with, until it applies a list of members}
+     */
     Path firstMembers() {
         return current().resolve("raft-meta.bootstrap");
     }

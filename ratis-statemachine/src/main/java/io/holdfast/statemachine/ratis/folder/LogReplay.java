@@ -88,12 +88,13 @@ public final class LogReplay {
             try {
                 return run(config, END, Files.createDirectory(work.resolve("whole")));
             } catch (IncompleteException e) {
-                // An entry that cannot be applied can have changed the state, so the replay begins again.
+                // Replay again from the start, up to the last usable entry. The state of the first replay cannot be
+                // used, because the entry that failed can have changed a part of it.
                 long last = e.lastUsable.orElseThrow(() -> e);
                 try {
                     return run(config, last, Files.createDirectory(work.resolve("usable")));
                 } catch (NoStateException _) {
-                    throw e; // the state was behind the damage
+                    throw e; // all entries with commands are at or after the damage, so report the damage
                 }
             }
         }

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members that came with a snapshot from a leader, in one file for each snapshot. They are saved before the
- * snapshot is installed. The applying thread copies them to the {@link ConfigurationFile} when it loads the snapshot,
- * and after a crash the next start does that.
+ * Stores the list of members that arrives with a snapshot from a leader, in one file for each snapshot. The list is
+ * saved before the snapshot is installed. The applying thread copies the list to the {@link ConfigurationFile} when it
+ * loads the snapshot. If the node crashes before that, the next start copies the list.
  */
 public final class ReceivedMembers {
     private static final Logger LOG = LoggerFactory.getLogger(ReceivedMembers.class);

@@ -70,8 +70,9 @@ public final class StartChecks {
                 long snapshotIndex = StateStore.check(folder.root(), config.cluster());
                 ReceivedMembers.recover(folder, snapshotIndex);
                 MetaGuard.check(folder, LogCheck.check(folder.current(), snapshotIndex));
-                // Until the log names members, they come from the configuration, and a node that joins has none. With
-                // this file, Ratis would refuse a corrected configuration, and start a joining node as a member.
+                // Delete the file in which Ratis saves the members of its first start. Until the log names members,
+                // they must come from the configuration, and a joining node must start with none. If the file stayed,
+                // Ratis would refuse a corrected configuration, and would start a joining node as a member.
                 Files.deleteIfExists(folder.firstMembers());
             } finally {
                 lock.close();

@@ -9,13 +9,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Distinguishes a cluster from all others, also from those with the same name, and from the one whose backup it was
- * restored from. The last half of the id is the cluster's <em>identity</em>, which a restore keeps. So the data of each
- * version has an identity, and each message with the id contains it.
+ * Distinguishes a cluster from all others, including clusters with the same name, and the cluster whose backup it was
+ * restored from.
+ *
+ * <p>The last 16 digits of the id are the cluster's <em>identity</em>, which a restore keeps. Because the identity is
+ * part of the id, it needs no field of its own: each data folder and each message that has the id also has the
+ * identity, whichever version wrote it.
  *
  * @param value 32 hexadecimal digits
  * @param index log index of the entry from which the id was made, or of the restored state
- * @param isRestored whether a restore made the id. Then it is older than each log entry
+ * @param isRestored whether a restore made the id. If so, the id existed before the cluster's first log entry
  * @param sourceIndex the log index that the restored state had in the earlier cluster. A host with a later index has
  *     changes that this cluster lacks. It is 0 without a restore, and after a restore below feature level 14
  */
@@ -52,11 +55,11 @@ public record ClusterId(String value, long index, boolean isRestored, long sourc
     }
 
     /**
-     * {@return whether the id of a member shows that a later restore has replaced this cluster} Each restore raises the
-     * log index.
+     * {@return whether another member's id shows that a later restore has replaced this cluster} A later restore is
+     * recognized by its higher log index.
      *
-     * @param hasSameName whether that member is known to have the name of this cluster. Its identity can then differ,
-     *     because each restore of a backup without an identity chooses its own
+     * @param hasSameName whether that member is known to have the same cluster name. If so, the identities need not
+     *     match, because each restore of a backup without an identity generates a new one
      */
     public boolean isReplacedBy(ClusterId other, boolean hasSameName) {
         return other.isRestored

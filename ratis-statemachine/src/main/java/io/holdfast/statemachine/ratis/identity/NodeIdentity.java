@@ -78,7 +78,10 @@ public final class NodeIdentity {
         return clusterId;
     }
 
-    /** Must be called with the id in each reply of another node. */
+    /**
+     * Checks whether another node belongs to a later restore of this cluster, and if so completes
+     * {@link #replacement()}. Must be called with the cluster id in each reply of another node.
+     */
     public void meet(String otherNode, ClusterId other, boolean hasSameName) {
         if (clusterId.filter(it -> it.isReplacedBy(other, hasSameName)).isPresent()) {
             replacement.complete(otherNode);

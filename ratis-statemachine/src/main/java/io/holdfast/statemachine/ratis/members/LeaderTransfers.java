@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes another member the leader. Ratis accepts no log entry during a transfer, so one begins only if its target has
- * passed an {@link SuccessorProbe}. Thread safe.
+ * Makes another member the leader. Ratis accepts no log entry during a transfer, so a transfer begins only if its
+ * target has passed a {@link SuccessorProbe}. Thread safe.
  */
 public final class LeaderTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfers.class);

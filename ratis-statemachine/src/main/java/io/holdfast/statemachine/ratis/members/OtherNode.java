@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node with an open log, as a host sees it whose own node does not run.
+ * The state of another node that runs and has opened its log. A host can ask for this state without running its own
+ * node, for example before a restore.
  *
  * @param nodeId its id
  * @param clusterId the id of its cluster, if it has one
@@ -35,8 +36,8 @@ public record OtherNode(String nodeId, Optional<ClusterId> clusterId, long lastI
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * {@return the other members in a configuration that answer} The request names no cluster id, so that nodes of each
-     * cluster with this name answer.
+     * Asks the other members in a configuration for their state, and returns those that answer. The request contains no
+     * cluster id, so a node answers if its cluster has the same name, even if the id differs.
      */
     public static List<OtherNode> survey(RaftNodeConfig config) {
         List<RaftNodeConfig.Member> others = config.members().stream()

@@ -17,7 +17,11 @@ sealed interface ProbeResult {
      * @param reason why there is no answer
      */
     record NoAnswer(String reason) implements ProbeResult {
-        /** No new cluster may begin beside this node, because its tokens would be too low (invariant I2). */
+        /**
+         * The result for a node that has no log, but whose host has data of an earlier cluster. It counts as no answer,
+         * which prevents a new cluster from starting: that cluster would repeat the earlier fencing tokens (invariant
+         * I2).
+         */
         static final NoAnswer EARLIER_DATA =
                 new NoAnswer("it has no log, but its host has data of an earlier cluster, such as backups");
     }

@@ -39,8 +39,8 @@ interface LocalLog {
     void useMembers(LogEntryProto entry) throws IOException;
 
     /**
-     * Makes Ratis use the members of a snapshot that it has just installed, in place of all lists from their index on.
-     * It writes no file.
+     * Makes Ratis use the members of a snapshot that it has just installed. They replace each list of members with the
+     * same or a higher log index. This method writes no file.
      */
     void useMembersOfSnapshot(LogEntryProto members) throws IOException;
 

@@ -119,7 +119,8 @@ public final class PeerCheck {
         Optional<ClusterId> own = identity.clusterId();
         Optional<ClusterId> other = header.get().clusterId();
         if (other.isPresent()) {
-            // Only a reply counts, because each certificate of the authority can send a probe.
+            // Look for a later restore only in replies, never in requests. Finding one stops this node, and anybody
+            // with a certificate from the authority can send a probe request.
             identity.meet(asked, other.get(), PeerHeader.isOfRestoredGroup(reply, groupId));
             requireOwnCluster("node " + asked, other.get());
         } else if (own.isPresent() && own.get().isRestored()) {

@@ -27,7 +27,7 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
     // Frames uses 1005.
     private static final int READ_INDEX = 1006;
     private static final int BAD_DISK = 1007;
-    // Version 0.8.0 uses 1008.
+    // Do not reuse 1008: nodes of version 0.8.0 use it for another field.
     private static final int EARLIER_DATA = 1009;
     private static final int RESTORED_GROUP = 1010;
 
@@ -55,7 +55,10 @@ public record PeerHeader(String node, Optional<ClusterId> clusterId, OptionalLon
         return groups.getUnknownFields().hasField(EARLIER_DATA);
     }
 
-    /** {@return the fields of this header} A restored node adds its group, which follows from the cluster's name. */
+    /**
+     * {@return the fields of this header} A node of a restored cluster also adds its Raft group id. That id is derived
+     * from the cluster name, so the receiver can tell whether both clusters have the same name.
+     */
     UnknownFieldSet fields(RaftGroupId group) {
         return clusterId.filter(ClusterId::isRestored).isEmpty()
                 ? fields()

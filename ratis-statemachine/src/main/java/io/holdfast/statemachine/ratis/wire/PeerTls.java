@@ -133,7 +133,10 @@ public final class PeerTls {
         return encrypted;
     }
 
-    /** {@return the key of the other side, if its certificate is for the address} Otherwise like {@link #connect}. */
+    /**
+     * Performs a TLS handshake as the client, and returns the key of the other side. Returns empty if its certificate
+     * is not for the address. Unlike {@link #connect}, this method also accepts the key of a removed member.
+     */
     Optional<String> keyFor(Socket socket, InputStream in, String address) throws IOException {
         SSLSocket encrypted = layer(socket, in);
         encrypted.setUseClientMode(true);

@@ -259,7 +259,7 @@ final class ReplicationGate {
                 isSnapshotForced = true;
             }
             if (reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED) {
-                folders.forceLog(); // the reply confirms entries
+                folders.forceLog(); // this reply confirms log entries, so they must be on the disk
             }
             return reply;
         } finally {
@@ -274,7 +274,8 @@ final class ReplicationGate {
     }
 
     /**
-     * {@return a heartbeat that commits the last entry of the snapshot} It does not end the start of a joining node.
+     * {@return a heartbeat that commits the last entry of the snapshot} The heartbeat has the flag
+     * {@code initializing}, so that Ratis does not treat a joining node as fully started.
      */
     private static AppendEntriesRequestProto commitOfSnapshot(InstallSnapshotRequestProto request) {
         TermIndexProto last = request.getSnapshotChunk().getTermIndex();
