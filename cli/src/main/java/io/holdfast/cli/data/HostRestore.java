@@ -148,7 +148,8 @@ final class HostRestore {
         return chosen;
     }
 
-    private void requireNothingNewer(long index, HostStates host, RunningNodes others, boolean isJoining) {
+    private void requireNothingNewer(long index, HostStates host, RunningNodes others, boolean isJoining)
+            throws IOException {
         List<String> newer = new ArrayList<>();
         for (Candidate state : host.newer()) {
             if (state.index() > index) {

@@ -7,6 +7,7 @@ import io.holdfast.server.backup.BackupManifest;
 import io.holdfast.server.backup.BackupReader;
 import io.holdfast.server.backup.EarlierData;
 import io.holdfast.server.backup.GivenUpLeases;
+import io.holdfast.server.backup.UnusableBackupException;
 import io.holdfast.server.config.ConfigKeys;
 import io.holdfast.server.config.ServerConfig;
 import io.holdfast.server.node.BackupRestorer;
@@ -57,8 +58,14 @@ record HostStates(List<Candidate> newer, List<String> unreadable) {
             return manifest.identity().isPresent() && manifest.identity().equals(other.manifest.identity());
         }
 
-        /** {@return what a restore of an older state gives up, as a clause} The leases get its holds. */
-        String describe(GivenUpLeases leases) {
+        /**
+         * Adds the holds of this state to the leases that a restore of an older state gives up.
+         *
+         * @return a clause that names these holds, or says that the state is damaged
+         * @throws IOException if the state can be intact, but cannot be loaded now, for example on a full disk. The
+         *     restore must then fail, because it would not block the locks of this state
+         */
+        String describe(GivenUpLeases leases) throws IOException {
             String state = source + " has a state up to log index " + index();
             AtomicReference<BackupHolds> found = new AtomicReference<>(BackupHolds.NONE);
             try {
@@ -66,8 +73,8 @@ record HostStates(List<Candidate> newer, List<String> unreadable) {
                     found.set(BackupHolds.of(table));
                     leases.addAllOf(table);
                 });
-            } catch (IOException e) {
-                return state + ", whose locks cannot be read (" + e.getMessage() + ")";
+            } catch (UnusableBackupException e) {
+                return state + ", whose locks cannot be read, and so cannot be blocked (" + e.getMessage() + ")";
             }
             BackupHolds holds = Objects.requireNonNull(found.get());
             List<String> names = holds.longest().stream()

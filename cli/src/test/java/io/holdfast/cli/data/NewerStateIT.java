@@ -1,5 +1,6 @@
 package io.holdfast.cli.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,12 +10,16 @@ import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.node.Node;
 import io.holdfast.statemachine.disk.Folders;
 import io.holdfast.statemachine.port.Ports;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -210,6 +215,38 @@ class NewerStateIT {
         assertThat(refused.code()).as("%s", refused).isEqualTo(2);
         assertThat(refused.err()).contains(path("data") + " can have a newer state", "--discard-newer");
         assertThatLaterIsHeld(restore("old.zip", "--replace", "--discard-newer"), false);
+    }
+
+    @Test
+    void a_newer_backup_whose_locks_cannot_be_read_is_given_up_only_on_request() throws Exception {
+        Folders.delete(folder.resolve("data"));
+        Files.writeString(config, Files.readString(config) + "backup: {folder: beside-data-folder}\n");
+        Path newer = Files.createDirectory(folder.resolve("data.backups"))
+                .resolve("20270101T000000Z-0123456789ab-1000000.zip");
+        copyWithIndex(folder.resolve("old.zip"), newer, 1_000_000);
+
+        CommandLineRun refused = run(List.of("restore", path("old.zip"), "--join", "--config", config.toString()));
+        assertThat(refused.code()).as("%s", refused).isEqualTo(2);
+        assertThat(refused.err()).contains(newer.toString(), "cannot be blocked", "--discard-newer");
+
+        CommandLineRun restore = restore("old.zip", "--discard-newer");
+        assertThat(restore.err()).contains(newer.toString(), "cannot be blocked");
+        assertThatLaterIsHeld(restore, false);
+    }
+
+    /** The checksums of the copy are right, so its damage shows only when its state is loaded. */
+    private static void copyWithIndex(Path backup, Path copy, long index) throws IOException {
+        try (ZipInputStream in = new ZipInputStream(Files.newInputStream(backup));
+                ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(copy))) {
+            out.putNextEntry(new ZipEntry(in.getNextEntry().getName()));
+            out.write(new String(in.readAllBytes(), UTF_8)
+                    .replaceFirst("(\"index\" *: *\"?)\\d+", "$1" + index)
+                    .getBytes(UTF_8));
+            for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+                out.putNextEntry(new ZipEntry(entry.getName()));
+                in.transferTo(out);
+            }
+        }
     }
 
     private void assertThatLaterIsHeld(CommandLineRun restore, boolean isHeld) throws Exception {
