@@ -1,11 +1,12 @@
 // The request for one lock or several, and how to end it.
-import { randomBytes } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { Unavailable, warn } from "./errors.js";
 import { callWithPermit, type Body, type Transport } from "./nodes.js";
 import * as timing from "./timing.js";
 import { urgentAdmission } from "./turns.js";
 
-export const newId = (): string => randomBytes(16).toString("base64");
+/** Returns 16 bytes in Base64. Node.js draws the random bytes for many UUIDs at once, which `randomBytes` does not. */
+export const newId = (): string => Buffer.from(randomUUID().replaceAll("-", ""), "hex").toString("base64");
 
 export { warn };
 
