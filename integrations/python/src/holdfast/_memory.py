@@ -193,7 +193,7 @@ class MemoryNodes(Nodes):
         return self.call(route, "leases/renew", body, ttl)
 
     def _exchange(
-        self, route: Route, address: Address, path: str, body: Json | None, timeout: float, patience: float = 0
+        self, route: Route, address: Address, path: str, body: Json | None, timeout: float, slow_after: float = 0
     ) -> tuple[int, Json]:
         route.check_process()
         path, _, query = path.partition("?")

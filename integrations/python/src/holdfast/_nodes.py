@@ -253,8 +253,8 @@ class Nodes:
                 self.search.start(route)
             return self._accept(address, at, status, answer)
 
-        def send(address: Address, patience: float = 0) -> Answer:
-            exchange = partial(self._exchange, route, address, "leases/renew", body, STEPS * delay, patience)
+        def send(address: Address, slow_after: float = 0) -> Answer:
+            exchange = partial(self._exchange, route, address, "leases/renew", body, STEPS * delay, slow_after)
             return attempt(address, now(), exchange)
 
         begun: Begun[Answer] | None = None
@@ -384,9 +384,9 @@ class Nodes:
         return connection
 
     def _exchange(
-        self, route: Route, address: Address, path: str, body: Json | None, timeout: float, patience: float = 0
+        self, route: Route, address: Address, path: str, body: Json | None, timeout: float, slow_after: float = 0
     ) -> tuple[int, Json]:
-        """Sends a request once. With `patience`, it raises `_Slow` if the response has not begun by then."""
+        """Sends a request once. With `slow_after`, it raises `_Slow` if the response has not begun by then."""
         route.check_process()
         headers = _header_lines(self._token.get(), self.cluster_id, os.getpid())
         # Send the span as a header, because a node of version 0.8.0 refuses an unknown field in the body.
@@ -397,11 +397,11 @@ class Nodes:
         try:
             connection = route.idle.setdefault(address, []).pop()
         except IndexError:
-            connection = self._open(route, address, patience or timeout)
+            connection = self._open(route, address, slow_after or timeout)
         sent = now()
         with _closed_after_error(connection, route.idle[address]):
-            connection.send_request(f"{address.url.path}/v1/{path}", headers, data, patience or timeout)
-            is_slow = patience and not connection.has_response()
+            connection.send_request(f"{address.url.path}/v1/{path}", headers, data, slow_after or timeout)
+            is_slow = slow_after and not connection.has_response()
         if is_slow:
             raise _Slow(partial(self._receive, route, address, connection, sent, timeout))
         return self._receive(route, address, connection, sent, timeout)
