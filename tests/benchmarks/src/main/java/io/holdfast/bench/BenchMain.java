@@ -4,6 +4,7 @@ import io.holdfast.bench.features.FeaturesCommand;
 import io.holdfast.bench.load.BenchWorkload;
 import io.holdfast.bench.profile.ProfileCommand;
 import io.holdfast.bench.system.SystemChoice;
+import java.util.logging.LogManager;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ScopeType;
@@ -30,6 +31,8 @@ public final class BenchMain {
      * @param arguments as the shell gave them
      */
     public static void main(String[] arguments) {
+        // Lettuce logs each attempt to reconnect here, which would hide the figures while a benchmark restarts nodes.
+        LogManager.getLogManager().reset();
         System.exit(commands().execute(arguments));
     }
 
