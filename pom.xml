@@ -182,7 +182,7 @@
     <!-- The programs of docs/developers/programs.md. .ci/install-tools reads these lines. -->
     <!-- This Camel has two leaders (CAMEL-24457), except with the newer version of its ZooKeeper component. -->
     <camel.version>4.18.0</camel.version>
-    <camel-zookeeper.version>4.18.5</camel-zookeeper.version>
+    <camel-zookeeper.version>4.23.0</camel-zookeeper.version>
     <flink.version>2.2.0</flink.version>
     <rabbitmq.version>4.2.5</rabbitmq.version>
     <spark.version>4.1.2</spark.version>
