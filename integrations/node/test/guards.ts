@@ -80,6 +80,18 @@ test("a claim works with a library that renames the columns of each result", asy
   assert.deepEqual(row, { id, n: 0, data: null, tags: null, lastFencingToken: String(TOKEN) });
 });
 
+test("a claim returns the numbers that pg returns, also if the row comes as JSON, as with Prisma 8", async () => {
+  await database.query(`CREATE DOMAIN price AS numeric;
+    CREATE TABLE "Sums" (id int, "Big" bigint, round numeric, long price, ids bigint[], ratio float8, data jsonb,
+      last_fencing_token bigint);
+    INSERT INTO "Sums" VALUES (1, -9007199254740993, 100.50, 12345678901234567.89, '{9007199254740993}', 6.022e23,
+      '{"share": 0.5}')`);
+  const raw = { sql: ([text]: string[]) => ({ returnsRow: () => ({ build: () => text }) }) };
+  const query = async (text: string) => (await database.query(text)).rows;
+  const row = await claim({ orm: {}, raw, query, transaction() {} }, 2n ** 60n + 1n, "Sums", { where: { id: 1 } });
+  assert.deepEqual([row], await query('SELECT * FROM "Sums"'));
+});
+
 test("a known loss prevents the commit, and a shared lock is refused", async () => {
   const id = await newCounter();
   const lose = (client: Database) => readAndWrite(client, id).then(() => cluster.expire(id));

@@ -17,6 +17,8 @@ export interface Adapter {
   dialect(): Promise<Dialect>;
   /** Runs one statement, whose placeholders are `?`. */
   execute(sql: string, values?: unknown[]): Promise<{ rows: Row[]; rowCount: number }>;
+  /** Returns what a query must select to get a whole row of the table, whose name is quoted already. */
+  allColumns(table: string): Promise<string>;
   isInTransaction(): Promise<boolean>;
   /** Runs work in a new transaction of the library. */
   begin<T>(work: (transaction: Adapter) => Promise<T>): Promise<T>;
@@ -27,6 +29,7 @@ interface Library {
   dialect?: Dialect;
   connection?: object;
   send(sql: string, values: unknown[], dialect: Dialect): unknown;
+  allColumns?(table: string): Promise<string>;
   isInTransaction(): unknown;
   begin?(work: (handle: object) => Promise<unknown>): Promise<unknown>;
 }
@@ -51,6 +54,7 @@ export function adapt(given: unknown, known?: Dialect): Adapter {
     connection: library.connection && (handle === it ? library.connection : it),
     dialect,
     execute: async (sql, values = []) => send(sql, values, await dialect()),
+    allColumns: async (table) => library.allColumns?.(table) ?? "*",
     isInTransaction: async () => Boolean(await library.isInTransaction()),
     async begin<T>(work: (transaction: Adapter) => Promise<T>) {
       if (!library.begin) refuse(given);
@@ -187,7 +191,8 @@ function ofOrm(it: Any): Library | undefined {
   }
   if (it.orm && it.raw?.sql) {
     const send: Library["send"] = (sql, values) => sendToPrisma(it, sql, values);
-    return { dialect: "postgresql", send, isInTransaction: () => !it.close, begin };
+    const allColumns = (table: string) => columnsForPrisma(it, table);
+    return { dialect: "postgresql", send, allColumns, isInTransaction: () => !it.close, begin };
   }
   return undefined;
 }
@@ -200,6 +205,20 @@ async function sendToPrisma(prisma: Any, sql: string, values: unknown[]): Promis
   if (!hasRows(sql)) return prisma.execute(raw.affectedCount().build());
   const rows: { json: string }[] = await prisma.query(raw.returnsRow({ json: "pg/text@1" }).build());
   return rows.map((it) => JSON.parse(it.json));
+}
+
+/**
+ * Selects the columns of the types `bigint` and `numeric` as text, as pg returns them, because JavaScript would round
+ * such a number when it parses the JSON. Each of them is selected twice, and `to_jsonb` keeps the last value of a name.
+ */
+async function columnsForPrisma(prisma: Any, table: string): Promise<string> {
+  // A domain has the output function of its base type, so the condition finds domains too.
+  const sql = `SELECT format('%I::text%s', attname, CASE WHEN own.typelem <> 0 THEN '[]' END) AS selected
+    FROM pg_attribute JOIN pg_type own ON own.oid = atttypid
+      JOIN pg_type item ON item.oid = COALESCE(NULLIF(own.typelem, 0), own.oid)
+    WHERE attrelid = CAST(? AS regclass) AND item.typoutput::text IN ('int8out', 'numeric_out')`;
+  const rows = (await sendToPrisma(prisma, sql, [table])) as Row[];
+  return ["*", ...rows.map((it) => it.selected)].join(", ");
 }
 
 function ofDriver(it: Any): Library | undefined {

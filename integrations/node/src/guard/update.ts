@@ -130,7 +130,7 @@ class RowGuard {
 
   async claim(): Promise<Row> {
     await this.write();
-    const row = await this.#readAccepted("*, ");
+    const row = await this.#readAccepted(`${await this.adapter.allColumns(this.#target)}, `);
     delete row.holdfasttoken;
     return this.model.fromDatabase({ ...row });
   }
