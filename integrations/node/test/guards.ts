@@ -88,7 +88,8 @@ test("a claim returns the numbers that pg returns, also if the row comes as JSON
       '{"share": 0.5}')`);
   const raw = { sql: ([text]: string[]) => ({ returnsRow: () => ({ build: () => text }) }) };
   const query = async (text: string) => (await database.query(text)).rows;
-  const row = await claim({ orm: {}, raw, query, transaction() {} }, 2n ** 60n + 1n, "Sums", { where: { id: 1 } });
+  const prisma = { orm: {}, raw, query, transaction() {} };
+  const row = await claim(prisma, 2n ** 60n + 1n, "Sums", { where: { id: 1 } });
   assert.deepEqual([row], await query('SELECT * FROM "Sums"'));
 });
 

@@ -208,11 +208,11 @@ async function sendToPrisma(prisma: Any, sql: string, values: unknown[]): Promis
 }
 
 /**
- * Selects the columns of the types `bigint` and `numeric` as text, as pg returns them, because JavaScript would round
- * such a number when it parses the JSON. Each of them is selected twice, and `to_jsonb` keeps the last value of a name.
+ * Selects the columns of PostgreSQL's types `bigint` and `numeric` as text, because JavaScript would round such a
+ * number when it parses the JSON. Each of them is selected twice, and `to_jsonb` keeps the last value of a name.
  */
 async function columnsForPrisma(prisma: Any, table: string): Promise<string> {
-  // A domain has the output function of its base type, so the condition finds domains too.
+  // A domain has the output function of its base type, so the condition also finds a domain over these two types.
   const sql = `SELECT format('%I::text%s', attname, CASE WHEN own.typelem <> 0 THEN '[]' END) AS selected
     FROM pg_attribute JOIN pg_type own ON own.oid = atttypid
       JOIN pg_type item ON item.oid = COALESCE(NULLIF(own.typelem, 0), own.oid)
