@@ -20,6 +20,9 @@ final class HostFaults {
     /** A node reads its certificate again within two seconds, and must find it valid then. */
     private static final Duration LAST_VALIDITY = Duration.ofSeconds(5);
 
+    /** Longer than the 180 days before its end in which a node reports a certificate of Holdfast's own authority. */
+    private static final Duration RENEWED_VALIDITY = Duration.ofDays(365);
+
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
     private HostFaults() {}
@@ -66,7 +69,7 @@ final class HostFaults {
                 try (secure) {
                     boolean wasRefused = refusesNewClients(victim);
                     targets.health().diagnoseFault(secure, what);
-                    secure.renewCertificate(victim, Instant.now().plus(Duration.ofDays(90)));
+                    secure.renewCertificate(victim, Instant.now().plus(RENEWED_VALIDITY));
                     targets.health().diagnoseHealthy(secure);
                     return wasRefused ? "new clients could not connect" : "";
                 }

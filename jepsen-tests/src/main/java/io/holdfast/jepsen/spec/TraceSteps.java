@@ -225,6 +225,7 @@ final class TraceSteps {
                 }
                 Long known = appliedTerms.put(entry.index(), entry.term());
                 if (entry.term() > 0 && (known == null || !known.equals(entry.term()))) {
+                    commitWithNewMembers(event, entry);
                     commitIfAlone(event, entry);
                     add(event, "apply", event.node(), entry(entry));
                 }
@@ -325,6 +326,23 @@ final class TraceSteps {
         }
         term.confirmed.put(event.node(), index);
         add(event, "commit", term.leader, entry);
+    }
+
+    /**
+     * Adds the commit of an entry between the two entries of a change of members. As soon as the leader has created the
+     * second one, a majority of the new members is enough, so it can commit without a further confirmation.
+     */
+    private void commitWithNewMembers(Event event, Entry applied) {
+        Map.Entry<Entry, Members> first = configurations.floorEntry(applied);
+        Entry second = configurations.higherKey(applied);
+        if (first != null
+                && !first.getKey().equals(applied)
+                && !first.getValue().previous().isEmpty()
+                && second != null
+                && second.term() == applied.term()) {
+            create(event, applied.term(), second);
+            add(event, "commit", term(applied.term()).leader, entry(applied));
+        }
     }
 
     /**
