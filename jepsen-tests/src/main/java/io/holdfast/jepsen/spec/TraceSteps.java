@@ -225,8 +225,7 @@ final class TraceSteps {
                 }
                 Long known = appliedTerms.put(entry.index(), entry.term());
                 if (entry.term() > 0 && (known == null || !known.equals(entry.term()))) {
-                    commitWithNewMembers(event, entry);
-                    commitIfAlone(event, entry);
+                    commitWithoutConfirmation(event, entry);
                     add(event, "apply", event.node(), entry(entry));
                 }
             }
@@ -329,38 +328,27 @@ final class TraceSteps {
     }
 
     /**
-     * Adds the commit of an entry between the two entries of a change of members. As soon as the leader has created the
-     * second one, a majority of the new members is enough, so it can commit without a further confirmation.
+     * Adds a commit that no confirmation has caused. A leader that is the only member gets no confirmations. And when a
+     * leader creates the entry that ends a change of members, a majority of the new members becomes enough, so it can
+     * commit earlier entries with the confirmations that it has already.
      */
-    private void commitWithNewMembers(Event event, Entry applied) {
-        Map.Entry<Entry, Members> first = configurations.floorEntry(applied);
-        Entry second = configurations.higherKey(applied);
-        if (first != null
-                && !first.getKey().equals(applied)
-                && !first.getValue().previous().isEmpty()
-                && second != null
-                && second.term() == applied.term()) {
-            create(event, applied.term(), second);
-            add(event, "commit", term(applied.term()).leader, entry(applied));
-        }
-    }
-
-    /**
-     * Adds the commit of a leader that is the only member, and so gets no confirmation. Once the old members have
-     * committed their removal, its next list of members also commits the entries that are still in flight.
-     */
-    private void commitIfAlone(Event event, Entry applied) {
+    private void commitWithoutConfirmation(Event event, Entry applied) {
         Term term = term(applied.term());
         Map.Entry<Entry, Members> latest = configurations.lowerEntry(applied);
-        if (latest != null && !latest.getValue().previous().isEmpty()) {
+        boolean isChanging = latest != null && !latest.getValue().previous().isEmpty();
+        if (isChanging) {
             latest = configurations.ceilingEntry(applied);
         }
-        if (latest != null
-                && latest.getKey().term() == applied.term()
-                && latest.getValue().isOnly(term.leader)) {
+        if (latest == null || latest.getKey().term() != applied.term()) {
+            return;
+        }
+        if (latest.getValue().isOnly(term.leader)) {
             create(event, applied.term(), latest.getKey());
             create(event, applied.term(), applied);
             commitOwnLog(event, term);
+        } else if (isChanging) {
+            create(event, applied.term(), latest.getKey());
+            add(event, "commit", term.leader, entry(applied));
         }
     }
 

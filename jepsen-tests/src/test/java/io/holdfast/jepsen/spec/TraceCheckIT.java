@@ -99,12 +99,13 @@ class TraceCheckIT {
                 .allMatch(problem -> problem.contains("\"at\":7"));
     }
 
-    /** Entry 1 begins the removal of n4, and entry 3 ends it. Only n1 and n3 have entry 2 when n1 applies it. */
+    /** Entry 1 begins the removal of n4, and entry 3 ends it. n2 confirms nothing. */
     @ParameterizedTest
-    @CsvSource({"1, true", "0, false"})
+    @CsvSource({"2, 1,", "2, 0, 10", "1, 1, 11"})
     @Tag("extended") // CI has the trace of FaultRunIT
     void a_majority_of_the_new_members_is_enough_only_after_a_majority_of_the_old_ones_has_the_change(
-            int confirmed, boolean isAllowed, @TempDir Path folder) throws IOException, InterruptedException {
+            String confirmedByN3, String confirmedByN4, Integer refusedAt, @TempDir Path folder)
+            throws IOException, InterruptedException {
         String events = """
                 n3 {"at":1,"event":"vote","for":"n1","term":1,"entry":[0,-1],"own":[0,-1]}
                 n4 {"at":2,"event":"vote","for":"n1","term":1,"entry":[0,-1],"own":[0,-1]}
@@ -113,18 +114,18 @@ class TraceCheckIT {
                 n4 {"at":5,"event":"confirm","term":1,"entry":[1,0],"disk":[1,0]}
                 n1 {"at":6,"event":"members","entry":[1,0],"members":["n1","n2","n3","n4"],"previous":[]}
                 n1 {"at":7,"event":"send","to":"n3","term":1,"log":[[1,0],[1,2]]}
-                n3 {"at":8,"event":"confirm","term":1,"entry":[1,2],"disk":[1,2]}
-                n4 {"at":9,"event":"confirm","term":1,"entry":[1,INDEX],"disk":[1,INDEX]}
+                n3 {"at":8,"event":"confirm","term":1,"entry":[1,BY_N3],"disk":[1,BY_N3]}
+                n4 {"at":9,"event":"confirm","term":1,"entry":[1,BY_N4],"disk":[1,BY_N4]}
                 n1 {"at":10,"event":"members","entry":[1,1],"members":["n1","n2","n3"],"previous":["n1","n2","n3","n4"]}
                 n1 {"at":11,"event":"apply","entry":[1,2],"leaseTime":1,"holds":[]}
                 n1 {"at":12,"event":"send","to":"n3","term":1,"log":[[1,2],[1,3]]}
                 n3 {"at":13,"event":"confirm","term":1,"entry":[1,3],"disk":[1,3]}
                 n1 {"at":14,"event":"members","entry":[1,3],"members":["n1","n2","n3"],"previous":[]}
-                """.replace("INDEX", Integer.toString(confirmed));
+                """.replace("BY_N3", confirmedByN3).replace("BY_N4", confirmedByN4);
 
         assertThat(problems(events, folder))
-                .hasSize(isAllowed ? 0 : 1)
-                .allMatch(problem -> problem.contains("\"at\":10"));
+                .hasSize(refusedAt == null ? 0 : 1)
+                .allMatch(problem -> problem.contains("\"at\":" + refusedAt));
     }
 
     /** Checks events that each begin with the name of their node. */
