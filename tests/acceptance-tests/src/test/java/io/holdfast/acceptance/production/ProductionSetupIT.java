@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -37,6 +38,7 @@ import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.apache.curator.framework.CuratorFramework;
@@ -72,6 +74,8 @@ class ProductionSetupIT {
 
     /** For tests that change certificates or nodes, and therefore run after the others. */
     private static final int LATE = Order.DEFAULT + 1;
+
+    private static final Pattern ALERT_NAME = Pattern.compile("\"alertname\":\"(.*?)\"");
 
     @TempDir
     static Path folder;
@@ -774,15 +778,27 @@ class ProductionSetupIT {
                 assertThat(rules.all("\"lastEvaluation\":\"(.*?)\""))
                         .allMatch(it -> OffsetDateTime.parse(it).toInstant().isAfter(scraped));
                 assertThat(rules.all("\"health\":\"(.*?)\"")).containsOnly("ok");
-                // On a busy machine, these three can be right.
-                assertThat(prometheus("alerts").text())
-                        .contains("\"alerts\":[")
-                        .doesNotContainPattern("\"alertname\":\"(?!Holdfast(SlowCommits|LeasesExpire|LeaderChanges))");
+                String alerts = prometheus("alerts").text();
+                assertThat(alerts).contains("\"alerts\":[");
+                assertThat(ALERT_NAME.matcher(alerts).results().map(it -> it.group(1)))
+                        .as("alerts")
+                        .isSubsetOf(alertsCausedByThisMachine());
                 assertThat(count("up == 1")).isEqualTo("3");
                 assertThat(count("count by (instance) (holdfast_certificate_expiry_timestamp_seconds > time())"))
                         .isEqualTo("3");
             });
         }
+    }
+
+    /** Any machine can be busy. The alert about the disk is right only if less than a tenth of the disk is free. */
+    private static List<String> alertsCausedByThisMachine() throws IOException {
+        List<String> alerts =
+                new ArrayList<>(List.of("HoldfastSlowCommits", "HoldfastLeasesExpire", "HoldfastLeaderChanges"));
+        FileStore disk = Files.getFileStore(folder);
+        if (disk.getUsableSpace() < disk.getTotalSpace() / 10) {
+            alerts.add("HoldfastDisk");
+        }
+        return alerts;
     }
 
     private static String count(String query) throws IOException {
