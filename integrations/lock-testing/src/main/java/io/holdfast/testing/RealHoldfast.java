@@ -1,6 +1,7 @@
 package io.holdfast.testing;
 
 import io.holdfast.client.HoldfastClient;
+import io.holdfast.client.HoldfastException;
 import io.holdfast.server.config.ConfigException;
 import io.holdfast.server.config.ConfigFile;
 import io.holdfast.server.config.ConfigText;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +31,9 @@ public final class RealHoldfast implements AutoCloseable {
     /** Another process can take a port after it was found free and before the node uses it. */
     private static final int MOST_TRIES = 5;
 
+    /** On a busy machine, a node in a new JVM can need longer for its first answer than a client waits by default. */
+    private static final Duration FIRST_ANSWER = Duration.ofMinutes(2);
+
     private final Path folder;
     private final Node node;
     private final String endpoint;
@@ -42,12 +47,31 @@ public final class RealHoldfast implements AutoCloseable {
     }
 
     /**
-     * Starts a node with the default settings. It serves within about a second, and clients wait until then.
+     * Starts a node with the default settings, and waits until it answers. That usually takes a few seconds.
      *
      * @return the node, which the caller closes
-     * @throws IllegalStateException if it cannot start
+     * @throws IllegalStateException if it cannot start, if it does not answer within two minutes, or if the thread is
+     *     interrupted
      */
     public static RealHoldfast start() {
+        RealHoldfast started = startOnFreePorts();
+        try (HoldfastClient patient = HoldfastClient.builder()
+                .endpoints(List.of(started.endpoint))
+                .timeout(FIRST_ANSWER)
+                .build()) {
+            var unused = patient.get("first-answer", false);
+            return started;
+        } catch (HoldfastException e) {
+            started.close();
+            throw new IllegalStateException("the node has started, but does not answer", e);
+        } catch (InterruptedException e) {
+            started.close();
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for the node", e);
+        }
+    }
+
+    private static RealHoldfast startOnFreePorts() {
         for (int tries = 1; ; tries++) {
             try {
                 return startOnce();
