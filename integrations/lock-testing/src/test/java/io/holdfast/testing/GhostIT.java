@@ -28,9 +28,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("faults")
 @ExtendWith(RealHoldfastExtension.class)
 class GhostIT {
-    private static final int TIMES = Integer.getInteger("holdfast.times", 1_000);
-    private static final int THREADS = 16;
-    private static final int CLOSED_AFTER = 50;
+    private static final int TIMES = Integer.getInteger("holdfast.times", 300);
+
+    /** More threads overload the node, so that nearly all acquires are aborted before it has seen them. */
+    private static final int THREADS = 4;
+
+    private static final int CLOSED_AFTER = 25;
 
     /** Long, so that a leaked hold or waiter stays visible. */
     private static final Duration TTL = Duration.ofMinutes(10);
@@ -54,8 +57,9 @@ class GhostIT {
         for (int i = 0; i < THREADS; i++) {
             SplittableRandom random = new SplittableRandom(i);
             threads.add(Thread.ofPlatform().start(() -> {
-                for (int round = 0; round < TIMES / THREADS; round += CLOSED_AFTER) {
-                    livesAndCloses(holdfast, random);
+                for (int done = 0; done < acquiresOfEachThread(); done += CLOSED_AFTER) {
+                    // Each round has its own name, because a slow owner can leave the previous one taken.
+                    livesAndCloses(holdfast, "ghost/" + done, random);
                 }
             }));
         }
@@ -78,16 +82,36 @@ class GhostIT {
                                     .allMatch(it -> slowOwners.contains(new Owner.OneShot(it.owner())));
                         }));
         assertThat(slowOwners).as("acquires that this test cannot judge").hasSizeLessThan(TIMES / 2);
+        assertThat(grants).as("acquires that were granted before their abort").hasPositiveValue();
+    }
+
+    /** On a busy machine, it takes more acquires until one is granted before its abort. */
+    private int acquiresOfEachThread() {
+        return (grants.get() == 0 ? 10 : 1) * TIMES / THREADS;
     }
 
     /** One client, closed while it acquires. */
-    private void livesAndCloses(RealHoldfast holdfast, SplittableRandom random) {
-        HoldfastClient client = HoldfastClient.connect(holdfast.endpoint());
+    private void livesAndCloses(RealHoldfast holdfast, String name, SplittableRandom random) {
+        HoldfastClient client = connected(holdfast);
         for (int i = 0; i < CLOSED_AFTER - 1; i++) {
-            cutOff(client, holdfast.client(), random, Thread::interrupt);
+            cutOff(client, holdfast.client(), name, random, Thread::interrupt);
         }
-        cutOff(client, holdfast.client(), random, thread -> client.close());
+        cutOff(client, holdfast.client(), name, random, thread -> client.close());
         client.close();
+    }
+
+    /** A client without a connection would have each acquire aborted before it is sent. */
+    private static HoldfastClient connected(RealHoldfast holdfast) {
+        HoldfastClient client = HoldfastClient.builder()
+                .endpoints(List.of(holdfast.endpoint()))
+                .timeout(Duration.ofMinutes(1))
+                .build();
+        try {
+            var unused = client.get("ghost/0", false);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+        return client;
     }
 
     /** How an acquire is aborted. */
@@ -95,10 +119,8 @@ class GhostIT {
         void of(Thread thread);
     }
 
-    private void cutOff(HoldfastClient client, HoldfastClient keeper, SplittableRandom random, Cut cut) {
-        LockRequest request = LockRequest.of("ghost/" + random.nextInt(8))
-                .withTtl(TTL)
-                .withMaxWait(Duration.ofMillis(random.nextInt(12)));
+    private void cutOff(HoldfastClient client, HoldfastClient keeper, String name, SplittableRandom random, Cut cut) {
+        LockRequest request = LockRequest.of(name).withTtl(TTL).withMaxWait(Duration.ofMillis(random.nextInt(12)));
         AtomicReference<RuntimeException> failure = new AtomicReference<>();
         Thread thread = Thread.ofPlatform().start(() -> {
             try {
