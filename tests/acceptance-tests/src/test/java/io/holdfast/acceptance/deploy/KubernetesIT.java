@@ -335,7 +335,10 @@ final class KubernetesIT {
 
         cluster().use(Programs.ROOT, version());
         writeValues(QUICK_START);
-        run("helm upgrade holdfast config/helm/holdfast -n holdfast --reuse-values --dry-run=server > /dev/null");
+        // The old defaults contain aotCache, which this chart refuses, and lack the values that it has added.
+        String trial = "helm upgrade holdfast config/helm/holdfast -n holdfast --dry-run=server > /dev/null ";
+        run(trial + "--reset-then-reuse-values");
+        run(trial + "--reuse-values --set aotCache=null");
         run(
                 "kubectl get statefulset holdfast -n holdfast --watch -o jsonpath='{.status.readyReplicas}{\"\\n\"}' > ready &\n"
                         + blocks(PAGE, "Upgrade").getFirst() + "kill $!");
