@@ -32,7 +32,7 @@ public final class RealHoldfast implements AutoCloseable {
     private static final int MOST_TRIES = 5;
 
     /** On a busy machine, a node in a new JVM can need longer for its first answer than a client waits by default. */
-    private static final Duration FIRST_ANSWER = Duration.ofMinutes(2);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     private final Path folder;
     private final Node node;
@@ -55,11 +55,11 @@ public final class RealHoldfast implements AutoCloseable {
      */
     public static RealHoldfast start() {
         RealHoldfast started = startOnFreePorts();
-        try (HoldfastClient patient = HoldfastClient.builder()
+        try (HoldfastClient probe = HoldfastClient.builder()
                 .endpoints(List.of(started.endpoint))
-                .timeout(FIRST_ANSWER)
+                .timeout(START_TIMEOUT)
                 .build()) {
-            var unused = patient.get("first-answer", false);
+            var unused = probe.get("first-answer", false);
             return started;
         } catch (HoldfastException e) {
             started.close();

@@ -58,7 +58,7 @@ class GhostIT {
             SplittableRandom random = new SplittableRandom(i);
             threads.add(Thread.ofPlatform().start(() -> {
                 for (int done = 0; done < acquiresOfEachThread(); done += CLOSED_AFTER) {
-                    // Each round has its own name, because a slow owner can leave the previous one taken.
+                    // Each round uses another lock, because a slow cleanup can leave a lock taken until it expires.
                     livesAndCloses(holdfast, "ghost/" + done, random);
                 }
             }));
@@ -100,7 +100,7 @@ class GhostIT {
         client.close();
     }
 
-    /** A client without a connection would have each acquire aborted before it is sent. */
+    /** Returns a client that has a connection. Without one, the test aborts most acquires before they are sent. */
     private static HoldfastClient connected(RealHoldfast holdfast) {
         HoldfastClient client = HoldfastClient.builder()
                 .endpoints(List.of(holdfast.endpoint()))

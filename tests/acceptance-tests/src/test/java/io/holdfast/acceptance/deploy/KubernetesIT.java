@@ -335,7 +335,8 @@ final class KubernetesIT {
 
         cluster().use(Programs.ROOT, version());
         writeValues(QUICK_START);
-        // The old defaults contain aotCache, which this chart refuses, and lack the values that it has added.
+        // The first form is in the changelog. The second checks that the templates work without the values that the old
+        // chart lacks. It removes the old default aotCache, because the new chart refuses that value.
         String trial = "helm upgrade holdfast config/helm/holdfast -n holdfast --dry-run=server > /dev/null ";
         run(trial + "--reset-then-reuse-values");
         run(trial + "--reuse-values --set aotCache=null");

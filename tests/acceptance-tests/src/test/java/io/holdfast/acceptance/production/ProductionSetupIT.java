@@ -790,7 +790,10 @@ class ProductionSetupIT {
         }
     }
 
-    /** Any machine can be busy. The alert about the disk is right only if less than a tenth of the disk is free. */
+    /**
+     * Returns the alerts that a healthy cluster may raise here. A busy machine can cause the first three. The alert
+     * about the disk is right only if less than a tenth of the disk is free.
+     */
     private static List<String> alertsCausedByThisMachine() throws IOException {
         List<String> alerts =
                 new ArrayList<>(List.of("HoldfastSlowCommits", "HoldfastLeasesExpire", "HoldfastLeaderChanges"));
